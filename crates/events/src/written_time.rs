@@ -1,13 +1,18 @@
-//! Dates and times, as people write them in options and files. Events and the API have only RFC 3339.
+//! Dates and times, as people write them in options and files. The API takes the same times, but no dates.
 
-use crate::Timestamp;
+use crate::{
+    Timestamp,
+    time::{
+        InvalidTimestamp,
+        reader::{self, Reading},
+    },
+};
 use serde::{Deserialize, Deserializer, de};
 
 const SECOND_MICROS: i64 = 1_000_000;
 const DAY_MICROS: i64 = 86_400 * SECOND_MICROS;
 
-/// A day in UTC such as `2026-03-01`, or a time with its zone. The time may lack its seconds, and the zone may be
-/// written as `Z`, `+01:00`, `+0100` or `+01`.
+/// A day in UTC such as `2026-03-01`, or a time with its zone.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct WrittenTime {
     start: Timestamp,
@@ -16,10 +21,18 @@ pub struct WrittenTime {
 
 /// The text is neither a date nor a time with a zone.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[error("`{0}` is not an RFC 3339 time such as 2026-03-01T12:00:00Z, or a date such as 2026-03-01")]
-pub struct InvalidWrittenTime(String);
+#[error("{0}")]
+pub struct InvalidWrittenTime(InvalidTimestamp);
 
 impl WrittenTime {
+    /// Reads a text whose source keeps its times in UTC, so that a time may lack its zone.
+    pub fn in_utc(text: &str) -> Option<Self> {
+        Some(match reader::read(text)? {
+            Reading::Exact(start) | Reading::WithoutZone(start) => Self { start, is_date: false },
+            Reading::Date(start) => Self { start, is_date: true },
+        })
+    }
+
     /// Returns the time, or the start of the day.
     pub const fn start(self) -> Timestamp {
         self.start
@@ -40,26 +53,16 @@ impl std::str::FromStr for WrittenTime {
     type Err = InvalidWrittenTime;
 
     fn from_str(text: &str) -> Result<Self, Self::Err> {
-        let is_date = text.len() == "2026-03-01".len();
-        let start = match is_date {
-            true => format!("{text}T00:00:00Z").parse().ok(),
-            false => text.parse().ok().or_else(|| as_rfc_3339(text)?.parse().ok()),
-        };
-        let start = start.ok_or_else(|| InvalidWrittenTime(text.chars().take(64).collect()))?;
-        Ok(Self { start, is_date })
+        match reader::read(text) {
+            Some(Reading::Exact(start)) => Ok(Self { start, is_date: false }),
+            Some(Reading::Date(start)) => Ok(Self { start, is_date: true }),
+            Some(Reading::WithoutZone(_)) => Err(InvalidWrittenTime(InvalidTimestamp::without_zone(text))),
+            None => Err(InvalidWrittenTime(InvalidTimestamp::new(
+                text,
+                "is not an RFC 3339 time such as 2026-03-01T12:00:00Z, or a date such as 2026-03-01",
+            ))),
+        }
     }
-}
-
-/// Adds the seconds of a time and the minutes of its zone, where they are missing.
-fn as_rfc_3339(text: &str) -> Option<String> {
-    let (local, zone) = text.split_at(text.rfind(['Z', 'z', '+', '-'])?);
-    let local = local.trim_end_matches(' ');
-    let seconds = if local.len() == "2026-03-01T12:00".len() { ":00" } else { "" };
-    Some(match zone.split_at_checked("+01".len()) {
-        Some((hours, "")) => format!("{local}{seconds}{hours}:00"),
-        Some((hours, minutes)) if !minutes.starts_with(':') => format!("{local}{seconds}{hours}:{minutes}"),
-        _ => format!("{local}{seconds}{zone}"),
-    })
 }
 
 impl<'de> Deserialize<'de> for WrittenTime {

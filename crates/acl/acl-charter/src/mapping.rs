@@ -3,7 +3,6 @@
 use charter_acl::Right;
 use charter_api_types::ObjectTypeInfo;
 use charter_events::names::FOLDER;
-use charter_input::with_invisible_character;
 use serde::Deserialize;
 use std::collections::BTreeMap;
 
@@ -49,13 +48,8 @@ fn parse_types(file: &str, text: &str) -> Result<BTreeMap<String, Rights>, Mappi
     if text.trim().is_empty() {
         return Err(MappingError::Empty { file: file.to_owned() });
     }
-    // A map of the library's own type refuses a key that is used twice.
-    let parsed =
-        serde_norway::from_str::<serde_norway::Value>(text).and_then(|_| serde_norway::from_str(text));
-    parsed.map_err(|error| {
-        let line = error.location().map(|location| location.line());
-        MappingError::Invalid { file: file.to_owned(), cause: with_invisible_character(error, text, line) }
-    })
+    charter_yaml::read(text, charter_yaml::no_member)
+        .map_err(|error| MappingError::Invalid { file: file.to_owned(), cause: error.to_string() })
 }
 
 /// A user's mapping above the default one.

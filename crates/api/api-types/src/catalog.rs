@@ -149,7 +149,11 @@ pub struct CatalogPermission {
     #[schema(value_type = String)]
     pub key: PermissionKey,
     /// What the permission allows, in words. Without it, the key is shown.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[serde(
+        default,
+        skip_serializing_if = "Option::is_none",
+        deserialize_with = "crate::written_text::in_one_line"
+    )]
     #[schema(value_type = Option<String>, max_length = 128)]
     pub description: Option<DisplayName>,
     /// The object types that the permission can be granted on. `any` means every type. If the list is empty, the

@@ -23,7 +23,7 @@ struct WrittenRole {
     #[schema(value_type = String, example = "editor")]
     slug: Slug,
     /// The display name. Without it, an existing role keeps its name, and a new role shows its slug.
-    #[serde(default)]
+    #[serde(default, deserialize_with = "crate::written_text::in_one_line")]
     #[schema(value_type = Option<String>, max_length = 128)]
     name: Option<DisplayName>,
     /// The permissions of the role, besides those that it includes: at most 1,000 keys and patterns in all.

@@ -60,6 +60,7 @@ mod summary;
 mod terminal;
 mod undo;
 mod users;
+mod written_text;
 
 pub use acceptance::{AcceptAccountsRequest, AcceptableAccounts, AcceptedAccounts};
 pub use access::{ObjectAccess, PermissionEntry, PermissionSource, SharingOptions, SubjectAccess};

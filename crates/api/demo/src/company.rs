@@ -69,14 +69,14 @@ impl Company {
     ///
     /// # Errors
     /// If one of the two files that are built in is malformed.
-    pub fn new() -> Result<Self, serde_norway::Error> {
-        let description: Description = serde_norway::from_str(DESCRIPTION)?;
+    pub fn new() -> Result<Self, charter_yaml::Error> {
+        let description: Description = charter_yaml::read(DESCRIPTION, charter_yaml::no_member)?;
         let generated = generated_people(&description);
         let groups = groups(&description, &generated);
         let mut objects = objects(&description);
         let shares = give_out_staging_servers(&mut objects, &generated);
         Ok(Self {
-            catalog: serde_norway::from_str(CATALOG)?,
+            catalog: charter_yaml::read(CATALOG, charter_yaml::no_member)?,
             people: [description.people, generated].concat(),
             groups,
             roles: description.roles,

@@ -60,8 +60,8 @@ impl Company {
     ///
     /// # Errors
     /// If the file that is built in is malformed.
-    pub fn past() -> Result<Vec<PastStep>, serde_norway::Error> {
-        serde_norway::from_str(include_str!("past.yaml"))
+    pub fn past() -> Result<Vec<PastStep>, charter_yaml::Error> {
+        charter_yaml::read(include_str!("past.yaml"), charter_yaml::no_member)
     }
 
     /// Returns the bodies of the checks of one day.

@@ -101,6 +101,7 @@ static ROUTES: &[Route] = routes! {
            [REVISION, catalog_file::DRY_RUN], catalog_file::put + ForIntegrations;
     write  POST   "/api/v1/catalog", Key(CorePermission::ModuleInstall),
            [catalog_file::DRY_RUN], catalog_file::post + ForIntegrations;
+    read   POST   "/api/v1/catalog-document", Key(CorePermission::ModuleInstall), [], catalog_file::read;
     read   GET    "/api/v1/catalog/{namespace}", Key(CorePermission::PermissionRead),
            [], catalog_file::get + ForIntegrations;
     write  DELETE "/api/v1/catalog/{namespace}", Key(CorePermission::ModuleUninstall), [], permissions::remove;

@@ -17,5 +17,6 @@ mod upkeep;
 mod views;
 
 pub use access_table::FEATURE;
+pub use applications::catalog_file::read_catalog_file;
 pub use history::period_views::{periods_response, users_in_periods};
 pub use views::summary_of_change;

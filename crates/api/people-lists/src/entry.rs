@@ -9,6 +9,18 @@ use crate::{
     table::{Cells, LineFault, is_one_of, letters, shown},
 };
 use charter_events::{Timestamp, UserKind};
+use charter_input::RewrittenKey;
+
+/// The fields by which a user or a group is found.
+const KEY_FIELDS: [Field; 7] = [
+    Field::Username,
+    Field::LoginName,
+    Field::ExternalId,
+    Field::Slug,
+    Field::Group,
+    Field::GroupId,
+    Field::Members,
+];
 
 const PERSON_KINDS: &str = "user person inetorgperson posixaccount service";
 const GROUP_KINDS: &str = "group groupofnames groupofuniquenames groupofentries groupofmembers posixgroup";
@@ -73,7 +85,21 @@ impl<'a> Row<'a> {
         self.kinds().any(|kind| is_one_of(kinds, kind))
     }
 
+    /// Returns the keys of the row that look as if a spreadsheet had rewritten them, each with its heading.
+    pub(crate) fn rewritten_keys(&self) -> impl Iterator<Item = (&'a str, RewrittenKey)> {
+        let cells = KEY_FIELDS.into_iter().flat_map(|field| self.cells(field));
+        cells.filter_map(|cell| Some((cell.column.heading.as_str(), RewrittenKey::of(cell.value)?)))
+    }
+
+    pub(crate) fn require_intact_keys(&self) -> Result<(), LineFault> {
+        match self.rewritten_keys().find(|(_, key)| key.is_certain) {
+            Some((heading, key)) => Err(LineFault::RewrittenKey(format!("{heading}: {key}"))),
+            None => Ok(()),
+        }
+    }
+
     pub(crate) fn entry(&self) -> Result<Entry, LineFault> {
+        self.require_intact_keys()?;
         if let Some(kind) = self.unknown_own_kind() {
             return Err(LineFault::UnknownKind(shown(kind)));
         }

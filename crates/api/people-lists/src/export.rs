@@ -100,6 +100,16 @@ impl Export {
         })
     }
 
+    /// Returns a warning for each key that a spreadsheet may have rewritten. Where that is certain, the row is invalid.
+    pub fn doubtful_keys(&self) -> Vec<String> {
+        let mut warnings = Vec::new();
+        for Line { number, read } in self.rows() {
+            let keys = read.iter().flat_map(Row::rewritten_keys).filter(|(_, key)| !key.is_certain);
+            warnings.extend(keys.map(|(heading, key)| format!("line {number}, {heading}: {key}")));
+        }
+        warnings
+    }
+
     /// Returns the people of all rows whose cells match the headings, so that no invalid value hides a leaver.
     pub fn people_despite_faults(&self) -> impl Iterator<Item = Person> {
         self.rows().filter_map(|line| line.read.ok()?.person_despite_faults())

@@ -198,6 +198,7 @@ impl<'a> Reader<'a> {
 
     /// Reads the columns that name the one group of a row.
     fn group_of_row(&mut self, row: &Row<'_>) -> Result<Option<Target>, LineFault> {
+        row.require_intact_keys()?;
         let written = row.first(Field::Slug).or(row.first(Field::Group)).ok_or(LineFault::NoGroup)?;
         // `charter group ls` has its slugs under the heading `group`.
         let is_listed_slug = row.under("group") == Some(written) && written.parse::<QualifiedSlug>().is_ok();

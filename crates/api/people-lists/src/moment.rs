@@ -30,9 +30,12 @@ impl Moment {
         if is_one_of(NEVER, text) || text == "-" {
             return Some(Self::Never);
         }
-        // Windows PowerShell writes this form into JSON, from which it gets into tables.
-        if let Some(millis) = text.strip_prefix("/Date(").and_then(|rest| rest.strip_suffix(")/")) {
-            return Some(Self::at(from_micros(millis.parse::<i64>().ok()?.saturating_mul(1_000))));
+        // Programs write the start of their calendar for a time that is not set, which `of_date` knows.
+        if let Some(time) = text.parse().ok().filter(|time: &Timestamp| time.as_micros() > 0) {
+            return Some(Self::at(time));
+        }
+        if text.starts_with("/Date(") {
+            return text.parse().ok().map(Self::at);
         }
         let by_number = || Self::of_number(whole_number(text)?, heading);
         generalized_time(text)

@@ -38,10 +38,16 @@ pub(crate) fn values_of(rows: &[Line<Cells>], position: usize) -> impl Iterator<
     cells.filter(move |(at, _)| *at == position).map(|(_, value)| value)
 }
 
+/// Google's ids are long numbers. A spreadsheet shortens them, and that must not hide their column.
+fn is_directory_id(value: &str) -> bool {
+    let is_rounded = value.contains(['E', 'e']) && charter_input::RewrittenKey::of(value).is_some();
+    is_rounded || (value.len() >= DIRECTORY_ID_BYTES_MIN && !value.contains('@'))
+}
+
 /// Some headings mean different things in different exports, so the values under them decide.
 fn field_by_values<'a>(column: &Column, mut values: impl Iterator<Item = &'a str>) -> Option<Field> {
     let fits = match column.word {
-        "id" | "groupid" => values.all(|value| value.len() >= DIRECTORY_ID_BYTES_MIN && !value.contains('@')),
+        "id" | "groupid" => values.all(is_directory_id),
         "address" => values.any(|value| value.contains('@')),
         "state" => values.any(is_status_word),
         "kind" | "type" => values.any(|value| is_one_of("user group customer person service", value)),

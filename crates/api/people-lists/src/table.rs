@@ -71,6 +71,9 @@ pub enum LineFault {
     /// Two groups of the directory would become the group with this slug.
     #[error("another group of the file also becomes `{0}`; choose one of them with `--only`")]
     SameSlug(String),
+    /// A spreadsheet has certainly rewritten a key. The text names the column and the value.
+    #[error("{0}")]
+    RewrittenKey(String),
     /// PowerShell wrote the type of a list instead of its items.
     #[error("PowerShell left the list out of this line; export the list as text, with `-join ';'`")]
     ListLeftOut,

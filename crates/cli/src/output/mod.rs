@@ -216,5 +216,5 @@ fn pretty(value: &Value) -> Outcome<String> {
 }
 
 fn yaml(value: &impl Serialize) -> Outcome<String> {
-    serde_norway::to_string(value).context("write YAML")
+    charter_yaml::write(value).context("write YAML")
 }

@@ -46,7 +46,9 @@ pub(super) fn rows(shape: &TableLayout, rows: &[Value]) -> String {
 
 /// Writes a time with all six decimals, or with none.
 fn with_precision(cell: String, is_exact: bool) -> String {
-    let Some(time) = cell.strip_suffix('Z').filter(|_| cell.parse::<Timestamp>().is_ok()) else {
+    // A user's text may be a time in another spelling, and stays as it is.
+    let is_own_time = cell.parse::<Timestamp>().is_ok_and(|time| time.to_string() == cell);
+    let Some(time) = cell.strip_suffix('Z').filter(|_| is_own_time) else {
         return cell;
     };
     let (seconds, fraction) = time.split_once('.').unwrap_or((time, ""));

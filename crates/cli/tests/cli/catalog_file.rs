@@ -26,7 +26,11 @@ fn application_tries_applies_and_exports_its_file_and_its_rows_are_checked_by_th
 
     let planned = "Would change the role member +docs.* -docs.doc.read\nWould change the revision to 2\n";
     assert_eq!(catalog(&format!("apply {second} --dry-run")).stdout, planned);
-    assert!(catalog(&format!("apply {second}")).stdout.ends_with("1 role, revision 2.\n"));
+    assert!(
+        catalog(&format!("apply {second}"))
+            .stdout
+            .ends_with(&format!("revision 2.\n{}", planned.replace("Would change", "Changed")))
+    );
     assert!(catalog(&format!("apply {first}")).stderr.contains("already at revision 2"));
     let exported = ada.file("exported.yaml", &catalog("export docs").stdout);
     assert_eq!(catalog(&format!("apply {exported} --dry-run")).stdout, "Nothing would change.\n");

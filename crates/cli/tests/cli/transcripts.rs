@@ -168,6 +168,11 @@ fn files_are_read_as_people_save_them() {
 }
 
 #[test]
+fn every_yaml_file_is_read_by_the_same_rules() {
+    in_company("yaml_files.md");
+}
+
+#[test]
 fn readers_name_what_is_wrong_with_a_file() {
     in_company("readers.md");
 }

@@ -300,14 +300,15 @@ fn catalog_is_applied_and_listed() {
     let (_server, ada) = prepared(data.path());
     ada.run(&format!("catalog apply {CATALOG}")).is(
         0,
-        "Registered minecraft: 16 permissions, 2 object types.\n",
+        "Registered minecraft: 16 permissions, 2 object types. Nothing was changed.\n",
         "",
     );
     let catalog = |permissions: &str| format!("namespace: x\npermissions: [{permissions}]\n");
     let both = ada.file("both.yaml", &catalog("{key: x.y.a}, {key: x.y.b}"));
-    ada.run(&format!("catalog apply {both}")).is(0, "Registered x: 2 permissions, 0 object types.\n", "");
+    let created = "Registered x: 2 permissions, 0 object types.\nCreated the permission x.y.a\nCreated the permission x.y.b\n";
+    ada.run(&format!("catalog apply {both}")).is(0, created, "");
     let one = ada.file("one.yaml", &catalog("{key: x.y.a}"));
-    let deprecated = "Registered x: 1 permission, 0 object types. Deprecated: x.y.b.\n";
+    let deprecated = "Registered x: 1 permission, 0 object types.\nDeprecated the permission x.y.b\n";
     ada.run(&format!("catalog apply {one}")).is(0, deprecated, "");
     assert!(
         ada.run("permission ls --namespace minecraft -o name").stdout.contains("minecraft.world.reset\n")

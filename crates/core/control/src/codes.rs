@@ -6,7 +6,7 @@ pub use charter_projector::codes::*;
 error_codes! {
     pub HISTORY_CODES under "Earlier versions";
 
-    /// The [version](../audit/as-of.md#selecting-a-version) is before the log's beginning.
+    /// The [version](../audit/as-of.md#asking-about-one-time-or-version) is before the log's beginning.
     BEFORE_FIRST_EVENT 422 "before_first_event";
     /// The version is in the future.
     BEYOND_HEAD 422 "beyond_head";

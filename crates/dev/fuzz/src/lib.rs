@@ -21,6 +21,7 @@ mod scim;
 mod screens;
 mod seeds;
 mod snapshot;
+mod yaml;
 
 use seeds::Seeds;
 
@@ -49,6 +50,7 @@ pub const TARGETS: &[Target] = &[
     Target { name: "scim", run: scim::run, seeds: scim::seeds },
     Target { name: "screens", run: screens::run, seeds: screens::seeds },
     Target { name: "snapshot", run: snapshot::run, seeds: snapshot::seeds },
+    Target { name: "yaml", run: yaml::run, seeds: yaml::seeds },
 ];
 
 #[cfg(test)]

@@ -69,7 +69,7 @@ mod tests {
 
     #[test]
     fn each_event_version_has_a_valid_example() {
-        let document: Value = serde_norway::from_str(&generated().unwrap()).unwrap();
+        let document: Value = charter_yaml::read(&generated().unwrap(), |_| true).unwrap();
         let messages = document["components"]["messages"].as_object().unwrap();
         assert_eq!(messages.len(), schemas().len());
         for (name, message) in messages {
@@ -88,7 +88,7 @@ mod tests {
 
     #[test]
     fn each_event_type_has_a_channel_and_an_operation() {
-        let document: Value = serde_norway::from_str(&generated().unwrap()).unwrap();
+        let document: Value = charter_yaml::read(&generated().unwrap(), |_| true).unwrap();
         for event in charter_events::EVENT_TYPES {
             let channel = &document["channels"][event.name];
             assert_eq!(channel["address"], format!("charter.{{log}}.{}", event.name));

@@ -2,7 +2,7 @@
 
 use crate::{
     metadata::{Member, Workspace},
-    module_cycles,
+    module_cycles, readers,
     tree::Tree,
 };
 use std::collections::BTreeSet;
@@ -95,10 +95,13 @@ const NOT_IN_PRODUCT: &[&str] =
 
 const PREFIX: &str = "charter-";
 
-/// Checks this workspace: the dependencies between its crates, and those between their modules.
+/// Checks this workspace: the dependencies between its crates and between their modules, and the readers of input.
 pub(crate) fn check_workspace() -> anyhow::Result<Vec<String>> {
-    let mut faults = check(&crate::metadata::read()?);
-    faults.extend(module_cycles::check(&Tree::read()?)?);
+    let workspace = crate::metadata::read()?;
+    let tree = Tree::read()?;
+    let mut faults = check(&workspace);
+    faults.extend(module_cycles::check(&tree)?);
+    faults.extend(readers::check(&workspace, &tree));
     Ok(faults)
 }
 

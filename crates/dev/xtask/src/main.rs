@@ -14,6 +14,7 @@ mod manual;
 mod metadata;
 mod module_cycles;
 mod openapi;
+mod readers;
 mod schemas;
 mod shared_build;
 mod targets;

@@ -14,7 +14,7 @@ use k8s_openapi::api::{
     core::v1::ConfigMap,
     rbac::v1::{ClusterRole, ClusterRoleBinding, PolicyRule, Role, RoleBinding},
 };
-use k8s_openapi::jiff::{SignedDuration, Timestamp, fmt::rfc2822::DateTimeParser};
+use k8s_openapi::jiff::{SignedDuration, Timestamp};
 use kube::{
     Api, Client, Config,
     api::{
@@ -116,7 +116,8 @@ impl Cluster {
         let sent_at = Timestamp::now();
         let response = self.0.send(Request::get("/version").body(Body::empty())?).await?;
         let date = response.headers().get(header::DATE).context("the cluster does not tell its time")?;
-        let told = DateTimeParser::new().parse_timestamp(date.as_bytes())?;
+        let told: charter_events::Timestamp = date.to_str()?.parse()?;
+        let told = Timestamp::from_microsecond(told.as_micros())?;
         // The connection is used again only after its response was read.
         response.into_body().collect_bytes().await?;
         let now = Timestamp::now();

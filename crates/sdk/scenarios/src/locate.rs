@@ -1,5 +1,5 @@
-//! Finds the line of a position in a parsed scenario. It parses the text again and stops at that position with an
-//! error, which contains the line. This happens only for errors.
+//! Finds the line of a position in a parsed scenario. JSON is parsed again for that, and stops at the position with
+//! an error, which contains the line. This happens only for errors.
 
 use crate::{
     error::{PathSegment, Problem, ScenarioError, format_path},
@@ -13,8 +13,10 @@ use std::{fmt, sync::Arc};
 pub(crate) struct Origin {
     pub(crate) file: String,
     pub(crate) format: Format,
-    /// The text that contains the scenario: its line for JSON Lines, otherwise the whole file.
+    /// For JSON: the whole file.
     pub(crate) text: Arc<str>,
+    /// For YAML: the scenario's document.
+    pub(crate) tree: Option<Arc<charter_yaml::Node>>,
     /// The line of the file at which the text starts, counted from 1.
     pub(crate) first_line: usize,
     /// The number of the scenario in its file, counted from 1.
@@ -23,7 +25,14 @@ pub(crate) struct Origin {
 
 impl Default for Origin {
     fn default() -> Self {
-        Self { file: String::new(), format: Format::Yaml, text: Arc::from(""), first_line: 1, number: 1 }
+        Self {
+            file: String::new(),
+            format: Format::Yaml,
+            text: Arc::from(""),
+            tree: None,
+            first_line: 1,
+            number: 1,
+        }
     }
 }
 
@@ -48,9 +57,11 @@ impl Origin {
                 LineFinder(place).deserialize(&mut reader).err().map(|error| error.line())
             }
             Format::Yaml => {
-                let document =
-                    serde_norway::Deserializer::from_str(&self.text).nth(self.number.saturating_sub(1))?;
-                LineFinder(place).deserialize(document).err()?.location().map(|location| location.line())
+                let node = place.iter().try_fold(self.tree.as_deref()?, |node, segment| match segment {
+                    PathSegment::Member(name) => node.member(name),
+                    PathSegment::Item(index) => node.item(*index),
+                })?;
+                Some(node.at.line)
             }
         }
     }

@@ -2,7 +2,6 @@
 
 use crate::{error::ScenarioError, file::Scenario, format::Format, locate::Origin};
 use charter_input::with_invisible_character;
-use serde::Deserialize;
 use std::sync::Arc;
 
 /// The maximum size of a file in bytes.
@@ -30,8 +29,7 @@ pub fn parse(source_name: &str, bytes: &[u8], format: Format) -> Result<Vec<Scen
         let before = bytes.get(..error.valid_up_to()).unwrap_or_default();
         file(Some(line_count(before)), "the file is not UTF-8".to_owned())
     })?;
-    let origin =
-        Origin { file: source_name.to_owned(), format, text: Arc::from(""), first_line: 1, number: 1 };
+    let origin = Origin { file: source_name.to_owned(), format, ..Origin::default() };
     let scenarios = match format {
         _ if text.trim().is_empty() => Ok(Vec::new()),
         Format::Yaml => yaml(text, &origin),
@@ -61,22 +59,31 @@ fn too_many(origin: &Origin, number: usize, line: Option<usize>) -> Result<(), S
 }
 
 fn yaml(text: &str, origin: &Origin) -> Result<Vec<Scenario>, ScenarioError> {
-    let whole: Arc<str> = Arc::from(text);
+    let refused = |error: charter_yaml::Error, number: Option<usize>| ScenarioError {
+        file: origin.file.clone(),
+        line: error.line(),
+        scenario: number.map(|number| (number, String::new())),
+        place: None,
+        reason: error.cause,
+    };
+    let documents = charter_yaml::documents(text).map_err(|error| refused(error, None))?;
     let mut scenarios = Vec::new();
-    for (index, document) in serde_norway::Deserializer::from_str(text).enumerate() {
-        let number = index + 1;
+    for (number, document) in (1..).zip(documents) {
         too_many(origin, number, None)?;
-        let mut scenario = Scenario::deserialize(document).map_err(|error| ScenarioError {
-            file: origin.file.clone(),
-            line: error.location().map(|location| location.line()),
-            scenario: Some((number, String::new())),
-            place: None,
-            reason: without_position(&error.to_string()),
-        })?;
-        scenario.origin = Arc::new(Origin { text: Arc::clone(&whole), number, ..origin.clone() });
+        let mut scenario: Scenario =
+            document.to(may_lack_value).map_err(|error| refused(error, Some(number)))?;
+        scenario.origin = Arc::new(Origin { tree: Some(Arc::new(document)), number, ..origin.clone() });
         scenarios.push(scenario);
     }
     Ok(scenarios)
+}
+
+/// A role without its permissions, or a question without its expected answer, would let a test pass by mistake.
+fn may_lack_value(path: &[&str]) -> bool {
+    !matches!(
+        path,
+        ["roles", _, "permissions"] | [_, "expect"] | [_, "expect", "missing"] | ["holds", "content"]
+    )
 }
 
 fn json(text: &str, number: usize, origin: &Origin) -> Result<Scenario, ScenarioError> {

@@ -55,6 +55,7 @@ fn undocumented_bodies() -> Vec<(&'static str, &'static str, Value)> {
         ("POST", "/password/forgotten", json!({"username": "x"})),
         ("POST", "/password/reset", json!({"secret": "x", "password": "x"})),
         ("PUT", "/catalog/minecraft", catalog()),
+        ("POST", "/catalog-document", json!({"file": "namespace: x"})),
         ("POST", "/catalog", json!({"file": "namespace: x"})),
         ("POST", "/agents", json!({"name": "x"})),
         ("POST", "/apps/check", json!({"permission": "a.b.c", "class": "x", "actor": "x"})),

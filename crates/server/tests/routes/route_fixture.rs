@@ -526,7 +526,9 @@ impl RouteFixture {
                 json!({"issuer": "https://id.example.org", "subject": format!("s{n}")})
             }
             ("POST", "/users/{id}/tokens") => json!({"name": "its"}),
-            (_, "/catalog" | "/catalog/{namespace}") => crate::catalog_file::body(row.method),
+            (_, "/catalog" | "/catalog-document" | "/catalog/{namespace}") => {
+                crate::catalog_file::body(row.method)
+            }
             ("POST", "/modules" | "/modules/{name}/upgrade") => json!({"path": "/charter-module-idle"}),
             ("POST", "/modules/{name}/uninstall") => {
                 json!({"name": "idle", "policy_version": self.api.head()})

@@ -14,12 +14,10 @@ import { Failure, Loaded } from "../../components/states";
 import { t } from "../../i18n/texts";
 import { useMoment } from "../../shell/address";
 import { useCaller } from "../../shell/caller";
-import { CATALOG_FILE_FIELD, readCatalog, useYaml } from "./catalogFile";
+import { CATALOG_FILE_FIELD } from "./catalogFile";
 import { useModules } from "../operations/status";
 
 function ApplyFile() {
-  const { data: parse, error } = useYaml();
-  if (!parse) return error && <Failure error={error} />;
   return (
     <Change
       label={t("Apply a file")}
@@ -29,10 +27,7 @@ function ApplyFile() {
       done={t("The catalog is applied.")}
       required={["file"]}
       fields={CATALOG_FILE_FIELD}
-      request={({ file }) => {
-        const catalog = readCatalog(parse, file);
-        return post("/catalog", { body: { file: JSON.stringify(catalog) } });
-      }}
+      request={({ file }) => post("/catalog", { body: { file } })}
     />
   );
 }

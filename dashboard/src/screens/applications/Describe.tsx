@@ -12,7 +12,7 @@ import { useSettled } from "../../components/hooks";
 import { Heading, Section } from "../../components/layout";
 import { t } from "../../i18n/texts";
 import { Link } from "../../shell/address";
-import { CATALOG_FILE_FIELD, readCatalog, useYaml } from "./catalogFile";
+import { CATALOG_FILE_FIELD } from "./catalogFile";
 
 type Description = Schema<"ApplicationDescription">;
 type Draft = Schema<"ApplicationDraft">;
@@ -92,11 +92,11 @@ function CatalogFile({ draft }: { draft: Draft }) {
 }
 
 export function Describe({ form, onNext }: { form: Form; onNext: (draft: Draft) => void }) {
-  const yaml = useYaml();
   const { has_file, file } = form.values;
+  const content = useRead(!!has_file && !!file && post("/catalog-document", { body: { file } }));
   const { result: description, error } = attempt((): Description | undefined => {
     if (!has_file) return descriptionOf(form.values, rowsOf(form));
-    return file && yaml.data ? { name: "", catalog: readCatalog(yaml.data, file) } : undefined;
+    return content.data && { name: "", catalog: content.data };
   });
   const typed = description && JSON.stringify(description);
   const settled = useSettled(typed, 300);
@@ -121,7 +121,7 @@ export function Describe({ form, onNext }: { form: Form; onNext: (draft: Draft) 
         >
           <Fields
             form={{ ...form, required: ["name", "file"] }}
-            error={error ?? refusal ?? shown.error ?? (has_file && yaml.error)}
+            error={error ?? content.error ?? refusal ?? shown.error}
           >
             {has_file ? CATALOG_FILE_FIELD : <Kinds form={form} />}
             <CheckField name="has_file" label={t("I have a catalog file already")} />

@@ -19,7 +19,7 @@ import {
   removePermission,
   replaceBy,
 } from "./catalogEdits";
-import { CATALOG_FILE_FIELD, readCatalog } from "./catalogFile";
+import { CATALOG_FILE_FIELD } from "./catalogFile";
 import { shownName } from "./connection";
 
 export interface EditorProps {
@@ -194,14 +194,12 @@ export function UploadFile({ namespace, onEdit }: EditorProps) {
       required={["file"]}
       onEdit={onEdit}
       toEdit={async ({ file }) => {
-        const catalog = readCatalog((await import("./yaml")).parse, file);
+        const catalog = await read(post("/catalog-document", { body: { file } }));
         if (catalog.namespace !== namespace)
           throw new Error(
-            t("This file is for “{other}”, and not for “{name}”.", { other: catalog.namespace, name: namespace }),
+            t("This file is for “{other}”, and not for “{name}”.", { other: catalog.namespace ?? "", name: namespace }),
           );
-        // The server refuses a faulty file here, so that the table only gets files of the right shape.
-        const body = { file: JSON.stringify(catalog) };
-        const { outdated, changes } = await read(post("/catalog", { body, query: { dry_run: "true" } }));
+        const { outdated, changes } = await read(post("/catalog", { body: { file }, query: { dry_run: "true" } }));
         if (outdated)
           throw new Error(t("A file with a higher revision has been applied, so this file changes nothing."));
         if (!changes?.length) throw new Error(t("The file matches what is saved, so it changes nothing."));

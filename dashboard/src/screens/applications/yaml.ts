@@ -1,3 +1,3 @@
-// The part of the YAML library that catalog files need. JSON is YAML too.
+// The part of the YAML library that writes catalog files.
 
-export { parse, stringify } from "yaml";
+export { stringify } from "yaml";

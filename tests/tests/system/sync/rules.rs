@@ -79,7 +79,7 @@ async fn wrong_file_gets_a_message_that_names_the_query_and_removes_nothing() {
         ("  project:", "  porject:", "a type in `objects` is refused"),
         ("container_type: team", "container_type: task", "`task` is no container type"),
         ("container_type: team", "", "`customers` needs `container_type`"),
-        ("groups: SELECT", "groups: # SELECT", "groups: invalid type"),
+        ("groups: SELECT", "groups: # SELECT", "`groups` is empty"),
         ("groups:", "group:", "unknown field `group`"),
     ];
     for (right, wrong, message) in mistakes {

@@ -77,7 +77,7 @@ pub fn format(file: &str, text: &str) -> Result<String, Error> {
     let in_file = |fault| explained(fault, text).in_file(file);
     let dialect = build::dialect(&document).map_err(in_file)?;
     let declarations = build::declarations(file, &document).map_err(in_file)?;
-    if document.has_puppet_only_parts {
+    if document.loses_by_formatting {
         return Ok(text.to_owned());
     }
     Ok(print::file(Notation::of_file(file), dialect, &declarations, &comments::attach(&document)))

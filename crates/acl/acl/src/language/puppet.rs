@@ -13,7 +13,7 @@ pub(super) fn read(text: &str) -> Result<Document, Fault> {
     while reader.peek()?.is_some() {
         reader.resources()?;
         while reader.accept("->")? || reader.accept("~>")? {
-            reader.document.has_puppet_only_parts = true;
+            reader.document.loses_by_formatting = true;
             reader.peek()?;
             reader.resources()?;
         }

@@ -17,13 +17,13 @@ pub(super) fn reduce(document: &mut Document) -> Result<(), Fault> {
     let mut copied_bytes: usize = 0;
     for Resource { at, title, mut parameters } in std::mem::take(&mut document.resources) {
         if let Value::Map(members) = &mut parameters.value {
-            document.has_puppet_only_parts |= reduce_parameters(members)?;
+            document.loses_by_formatting |= reduce_parameters(members)?;
         }
         if !matches!(title.value, Value::List(_)) {
             document.resources.push(Resource { at, title, parameters });
             continue;
         }
-        document.has_puppet_only_parts = true;
+        document.loses_by_formatting = true;
         let titles = flattened(title);
         if !(1..=DECLARATIONS_MAX).contains(&titles.len()) {
             return Err(Fault::new(at, format!("a list of titles has 1 to {DECLARATIONS_MAX} elements")));

@@ -83,8 +83,8 @@ pub(super) struct Document {
     pub(super) dialect: Option<Node>,
     pub(super) resources: Vec<Resource>,
     pub(super) comments: Vec<Comment>,
-    /// Whether it says something to Puppet that the canonical form would lose.
-    pub(super) has_puppet_only_parts: bool,
+    /// Whether the canonical form would lose something: what only Puppet reads, or an anchor or a folded text of YAML.
+    pub(super) loses_by_formatting: bool,
 }
 
 /// Quotes a user's text for a message: short, and without characters that a terminal would act on.

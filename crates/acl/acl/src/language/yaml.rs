@@ -1,25 +1,20 @@
-//! Reads YAML. Every scalar is a text, so `no` and `007` remain names. Aliases and tags are refused: a reviewer should
-//! see each permission where it applies.
+//! Reads access files in YAML. Every scalar is a text, so `no` and `007` remain names.
 
-use super::tree::{Comment, DEPTH_LEVELS_MAX, Document, Fault, Node, Position, Resource, Value, quoted};
-use saphyr_parser::{Event, Marker, Parser, ScalarStyle, StrInput};
+use super::tree::{Comment, Document, Fault, Node, Position, Resource, Value, quoted};
+use charter_yaml::{self as yaml, Style};
 use std::collections::BTreeSet;
 
 pub(super) fn read(text: &str) -> Result<Document, Fault> {
     let start = Position { line: 1, column: 1 };
-    let mut reader = Reader { parser: Parser::new_from_str(text), at: start, quotes: BTreeSet::new() };
-    let mut root = None;
-    loop {
-        match reader.next()? {
-            Event::StreamEnd => break,
-            Event::DocumentStart(_) if root.is_some() => {
-                return Err(Fault::new(reader.at, "a file holds one YAML document: remove this `---`"));
-            }
-            Event::StreamStart | Event::DocumentStart(_) | Event::DocumentEnd => {}
-            event => root = Some(reader.node(event, 0)?),
-        }
-    }
-    let mut document = Document { comments: comments(text, &reader.quotes), ..Document::default() };
+    let written = yaml::document(text)
+        .map_err(|error| Fault::new(error.position.map_or(start, position), error.cause))?;
+    let mut reader = Reader::default();
+    let root = reader.node(written)?;
+    let mut document = Document {
+        comments: comments(text, &reader.quotes),
+        loses_by_formatting: reader.loses_by_formatting,
+        ..Document::default()
+    };
     if let Some(comment) =
         document.comments.iter().find(|comment| comment.text.trim().starts_with("dialect:"))
     {
@@ -27,9 +22,7 @@ pub(super) fn read(text: &str) -> Result<Document, Fault> {
         return Err(Fault::new(at, "in YAML the dialect is a key: remove the `#` before it"));
     }
     let mut has_acl = false;
-    for (key, value) in
-        root.map_or(Ok(Vec::new()), |root| members(root, "`acl:` with the titles below it"))?
-    {
+    for (key, value) in members(root, "`acl:` with the titles below it")? {
         match &key.value {
             Value::Text(name) if name == "dialect" && document.dialect.is_none() => {
                 document.dialect = Some(value)
@@ -57,75 +50,46 @@ fn members(node: Node, expected: &str) -> Result<Vec<(Node, Node)>, Fault> {
     }
 }
 
-struct Reader<'a> {
-    parser: Parser<'a, StrInput<'a>>,
-    /// Where the last event begins.
-    at: Position,
+#[derive(Default)]
+struct Reader {
     /// Where the quoted scalars begin.
     quotes: BTreeSet<Position>,
+    loses_by_formatting: bool,
 }
 
-fn position(marker: &Marker) -> Position {
-    Position { line: marker.line(), column: marker.col() + 1 }
+const fn position(at: yaml::Position) -> Position {
+    Position { line: at.line, column: at.column }
 }
 
-impl<'a> Reader<'a> {
-    fn next(&mut self) -> Result<Event<'a>, Fault> {
-        match self.parser.next_event() {
-            Some(Ok((event, span))) => {
-                self.at = position(&span.start);
-                Ok(event)
-            }
-            Some(Err(error)) => {
-                Err(Fault::new(position(error.marker()), format!("invalid YAML: {}", error.info())))
-            }
-            None => Ok(Event::StreamEnd),
+impl Reader {
+    fn node(&mut self, written: yaml::Node) -> Result<Node, Fault> {
+        let at = position(written.at);
+        if written.lacks_value() {
+            return Err(Fault::new(at, "a value is missing here"));
         }
-    }
-
-    fn node(&mut self, event: Event<'a>, depth: usize) -> Result<Node, Fault> {
-        let at = self.at;
-        if depth > DEPTH_LEVELS_MAX {
-            return Err(Fault::too_deep(at));
-        }
-        match event {
-            Event::Scalar(text, ScalarStyle::Plain, 0, None)
-                if ["~", "null", "Null", "NULL"].contains(&&*text) =>
-            {
-                Err(Fault::new(at, "a value is missing here"))
-            }
-            Event::Scalar(_, ScalarStyle::Literal | ScalarStyle::Folded, ..) => {
-                Err(Fault::new(at, "write this text on one line, without `|` or `>`"))
-            }
-            Event::Scalar(text, style, 0, None) => {
-                if style != ScalarStyle::Plain {
+        self.loses_by_formatting |= written.is_shared;
+        let value = match written.value {
+            yaml::Value::Text(text, style) => {
+                if style == Style::Quoted {
                     self.quotes.insert(at);
                 }
-                Ok(Node { at, last_line: at.line, value: Value::Text(text.into_owned()) })
+                self.loses_by_formatting |= style == Style::Block;
+                Value::Text(text)
             }
-            Event::SequenceStart(0, None) => {
-                let items = self.children(depth)?;
-                let last_line = items.last().map_or(at.line, |last| last.last_line);
-                Ok(Node { at, last_line, value: Value::List(items) })
+            yaml::Value::List(items) => {
+                Value::List(items.into_iter().map(|item| self.node(item)).collect::<Result<_, _>>()?)
             }
-            Event::MappingStart(0, None) => {
-                let mut children = self.children(depth)?.into_iter();
-                let members: Vec<_> = std::iter::from_fn(|| children.next().zip(children.next())).collect();
-                let last_line = members.last().map_or(at.line, |(_, last)| last.last_line);
-                Ok(Node { at, last_line, value: Value::Map(members) })
+            yaml::Value::Map(members) => {
+                let pair = |member: yaml::Member| Ok((self.node(member.name)?, self.node(member.value)?));
+                Value::Map(members.into_iter().map(pair).collect::<Result<_, _>>()?)
             }
-            _ => Err(Fault::new(at, "anchors, aliases and tags can't be used: write the value out")),
-        }
-    }
-
-    fn children(&mut self, depth: usize) -> Result<Vec<Node>, Fault> {
-        let mut children = Vec::new();
-        loop {
-            match self.next()? {
-                Event::SequenceEnd | Event::MappingEnd => return Ok(children),
-                event => children.push(self.node(event, depth + 1)?),
-            }
-        }
+        };
+        let last = match &value {
+            Value::Text(_) => None,
+            Value::List(items) => items.last(),
+            Value::Map(members) => members.last().map(|(_, last)| last),
+        };
+        Ok(Node { at, last_line: last.map_or(at.line, |last| last.last_line.max(at.line)), value })
     }
 }
 

@@ -94,9 +94,9 @@ fn wrong_yaml_is_refused() {
         ("acl:\n  ü:\n    permissions:\n      - {identity: é, rights: [^raed]}", "did you mean `read`?"),
         ("acl:\n  a:\n    permissions: ^[]", "an empty set"),
         ("acl:\n  a:\n    owner: ^null", "a value is missing"),
-        ("acl:\n  a: ^&b {}", "anchors"),
+        ("acl:\n  a: !b ^{}", "the tag `!b`"),
         ("acl: {}\n^acl: {}", "each once"),
-        ("acl: {}\n^---\nacl: {}", "one YAML document"),
+        ("acl: {}\n---\n^acl: {}", "one YAML document"),
         ("^- a", "expected `acl:`"),
         ("^# dialect: puppetlabs-acl\nacl: {}", "remove the `#`"),
     ] {

@@ -1,7 +1,6 @@
 //! The routes of the applications behind a gateway: from method, host and path to permission and object. It is pure.
 
 mod application;
-mod member;
 mod method;
 mod path;
 mod route;
@@ -16,10 +15,9 @@ pub(crate) use route::Challenge;
 use charter_http_core::public_url::PublicUrl;
 use charter_input::with_invisible_character;
 use charter_policy::Policy;
-use member::Member;
 use method::is_method;
 use path::{Fit, PathPattern};
-use route::{Route, WrittenRoute, is_host};
+use route::{Route, WrittenRoute, is_host, not_blank};
 use separators::AmbiguousPath;
 use serde::Deserialize;
 use std::collections::BTreeMap;
@@ -32,14 +30,10 @@ const ROUTES_MAX: usize = 2_000;
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 struct File {
-    #[serde(default)]
-    applications: Member<Vec<String>>,
-    #[serde(default)]
-    ask_for_access: Member<bool>,
-    #[serde(default)]
-    extra_methods: Member<Vec<String>>,
-    #[serde(default)]
-    provider_audience: Member<String>,
+    applications: Option<Vec<String>>,
+    ask_for_access: Option<bool>,
+    extra_methods: Option<Vec<String>>,
+    provider_audience: Option<String>,
     routes: Vec<WrittenRoute>,
 }
 
@@ -127,19 +121,16 @@ impl Routes {
         if text.len() > ROUTES_BYTES_MAX {
             return Err(InvalidRoutes::TooLarge);
         }
-        let file: File = serde_norway::from_str(text).map_err(|error| {
-            let line = error.location().map(|location| location.line());
-            InvalidRoutes::Form(with_invisible_character(error, text, line))
-        })?;
+        let file: File = charter_yaml::read(text, charter_yaml::no_member)
+            .map_err(|error| InvalidRoutes::Form(error.to_string()))?;
         if file.routes.len() > ROUTES_MAX {
             return Err(InvalidRoutes::TooLarge);
         }
         let provider_audience =
-            file.provider_audience.text("provider_audience").map_err(InvalidRoutes::Form)?;
-        let addresses = file.applications.value("applications").map_err(InvalidRoutes::Form)?;
+            not_blank("provider_audience", file.provider_audience).map_err(InvalidRoutes::Form)?;
+        let addresses = file.applications;
         let applications = addresses.map(parse_applications).transpose()?;
-        let extra_methods =
-            file.extra_methods.value("extra_methods").map_err(InvalidRoutes::Form)?.unwrap_or_default();
+        let extra_methods = file.extra_methods.unwrap_or_default();
         method::check_extra(&extra_methods).map_err(InvalidRoutes::Form)?;
         let mut routes: Vec<Route> = Vec::new();
         for written in file.routes {
@@ -152,8 +143,7 @@ impl Routes {
                 cause: with_invisible_character(cause, text, None),
             })?);
         }
-        let asks_for_access =
-            file.ask_for_access.value("ask_for_access").map_err(InvalidRoutes::Form)?.unwrap_or_default();
+        let asks_for_access = file.ask_for_access.unwrap_or_default();
         Ok(Self { applications, provider_audience, asks_for_access, routes })
     }
 

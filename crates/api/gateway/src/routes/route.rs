@@ -1,7 +1,6 @@
 //! One route: which requests it is for, and what they need.
 
 use super::{
-    member::Member,
     method::parse_methods,
     path::PathPattern,
     separators::{AmbiguousPath, Separator},
@@ -47,20 +46,13 @@ pub(super) enum Piece {
 #[serde(deny_unknown_fields)]
 pub(super) struct WrittenRoute {
     pub(super) request: String,
-    #[serde(default)]
-    host: Member<String>,
-    #[serde(default)]
-    allow: Member<Allow>,
-    #[serde(default)]
-    permission: Member<String>,
-    #[serde(default)]
-    object: Member<String>,
-    #[serde(default)]
-    challenge: Member<Challenge>,
-    #[serde(default)]
-    preflight: Member<bool>,
-    #[serde(default)]
-    rest_may_have: Member<Vec<Separator>>,
+    host: Option<String>,
+    allow: Option<Allow>,
+    permission: Option<String>,
+    object: Option<String>,
+    challenge: Option<Challenge>,
+    preflight: Option<bool>,
+    rest_may_have: Option<Vec<Separator>>,
 }
 
 #[derive(Deserialize)]
@@ -92,9 +84,9 @@ impl Route {
             "write methods and a path, such as `GET,POST /servers/{name}`; `*` stands for all methods",
         )?;
         let path = PathPattern::parse(path)?;
-        let allow = written.allow.value("allow")?;
-        let permission = written.permission.text("permission")?;
-        let access = match (allow, permission, written.object.text("object")?) {
+        let allow = written.allow;
+        let permission = not_blank("permission", written.permission)?;
+        let access = match (allow, permission, not_blank("object", written.object)?) {
             (Some(Allow::Anyone), None, None) => Access::Public,
             (Some(Allow::SignedIn), None, None) => Access::SignedIn,
             (None, Some(key), object) => {
@@ -105,14 +97,14 @@ impl Route {
             }
             _ => return Err("set either `allow`, or `permission` and perhaps `object`".to_owned()),
         };
-        let host = written.host.text("host")?.map(|host| host.to_ascii_lowercase());
+        let host = not_blank("host", written.host)?.map(|host| host.to_ascii_lowercase());
         if host.as_deref().is_some_and(|host| !is_host(host)) {
             return Err("`host` is a name without a port or a wildcard, such as `app.example.org`".to_owned());
         }
         let methods = parse_methods(methods.trim(), extra_methods)?;
-        let challenge = written.challenge.value("challenge")?.unwrap_or_default();
-        let preflight = written.preflight.value("preflight")?.unwrap_or_default();
-        let rest_may_have = written.rest_may_have.value("rest_may_have")?.unwrap_or_default();
+        let challenge = written.challenge.unwrap_or_default();
+        let preflight = written.preflight.unwrap_or_default();
+        let rest_may_have = written.rest_may_have.unwrap_or_default();
         if !rest_may_have.is_empty() && path.start_of_rest().is_none() {
             return Err("`rest_may_have` needs a path that ends in `/**`".to_owned());
         }
@@ -205,4 +197,15 @@ fn parse_object(text: &str, path: &PathPattern) -> Result<(ObjectType, Vec<Piece
     }
     pieces.push(Piece::Text(rest.to_owned()));
     Ok((object_type.parse().map_err(|_| form())?, pieces))
+}
+
+/// Leaving a member out gives its default, which is often the widest choice. A blank text must not do the same, because
+/// that is what a template writes for a variable that is not set.
+pub(super) fn not_blank(name: &str, text: Option<String>) -> Result<Option<String>, String> {
+    match text {
+        Some(text) if text.trim().is_empty() => {
+            Err(format!("`{name}` is empty: give it a value, or leave it out"))
+        }
+        text => Ok(text),
+    }
 }

@@ -287,7 +287,7 @@ fn wrong_file_is_refused_with_its_cause() {
         ("{request: 'GET /users.:format', allow: anyone}", "another router"),
         ("{request: 'GET /(a|b)', allow: anyone}", "another router"),
         ("{request: GET /_charter/callback, allow: anyone}", "where browsers return"),
-        ("{request: GET /a, host: , allow: anyone}", "route 1 (`GET /a`): `host` is empty"),
+        ("{request: GET /a, host: , allow: anyone}", "routes[0]: `host` is empty"),
         ("{request: GET /a, host: '', allow: anyone}", "`host` is empty"),
         ("{request: GET /a, permission: a.b.c, object: null}", "`object` is empty"),
         ("{request: GET /a, permission: , allow: anyone}", "`permission` is empty"),

@@ -75,7 +75,7 @@ fn draft(description: dto::ApplicationDescription) -> Result<dto::ApplicationDra
         None => catalog_of(&name, &description.types)?,
     };
     catalog.namespace = Some(parse(&name, "name")?);
-    let catalog_file = serde_norway::to_string(&catalog).map_err(|error| {
+    let catalog_file = charter_yaml::write(&catalog).map_err(|error| {
         tracing::error!(%error, "a catalog can't be written as YAML");
         Problem::internal()
     })?;

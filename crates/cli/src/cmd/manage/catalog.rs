@@ -13,7 +13,6 @@ use charter_api_types::{
     CatalogApplied, CatalogChange, CatalogChangeKind, CatalogDocument, CatalogFile, CatalogPart, Permissions,
 };
 use charter_events::{Namespace, PermissionKey};
-use charter_input::with_invisible_character;
 use std::path::{Path, PathBuf};
 
 #[derive(Debug, clap::Subcommand)]
@@ -138,13 +137,15 @@ async fn apply_file(app: &App, file: &Path, is_dry_run: bool) -> Outcome {
     for warning in &applied.warnings {
         app.out.warn(warning);
     }
+    // Earlier servers don't say what has changed.
+    let tells_changes = answer.body.get("changes").is_some();
     app.out.value(&answer.body, || {
-        if is_dry_run { planned(&applied) } else { registered(&document, &applied) }
+        if is_dry_run { planned(&applied) } else { registered(&document, &applied, tells_changes) }
     })?;
     Ok(Exit::Done)
 }
 
-fn registered(document: &CatalogDocument, applied: &CatalogApplied) -> String {
+fn registered(document: &CatalogDocument, applied: &CatalogApplied, tells_changes: bool) -> String {
     if applied.outdated {
         return "Nothing was changed.".to_owned();
     }
@@ -157,24 +158,30 @@ fn registered(document: &CatalogDocument, applied: &CatalogApplied) -> String {
     }
     parts.extend(document.revision.map(|revision| format!("revision {revision}")));
     let text = format!("Registered {}: {}.", applied.namespace, parts.join(", "));
-    let deprecated = applied.changes.iter().filter(|it| it.change == CatalogChangeKind::Deprecated);
-    let keys: Vec<&str> = deprecated.map(|it| it.name.as_str()).collect();
-    if keys.is_empty() { text } else { format!("{text} Deprecated: {}.", keys.join(", ")) }
+    if applied.changes.is_empty() && tells_changes {
+        return format!("{text} Nothing was changed.");
+    }
+    let lines = applied.changes.iter().map(|change| match change.change {
+        CatalogChangeKind::Created => described("Created", change),
+        CatalogChangeKind::Deprecated => described("Deprecated", change),
+        _ => described("Changed", change),
+    });
+    [text].into_iter().chain(lines).collect::<Vec<_>>().join("\n")
 }
 
 fn planned(applied: &CatalogApplied) -> String {
     if applied.changes.is_empty() {
         return "Nothing would change.".to_owned();
     }
-    applied.changes.iter().map(planned_change).collect::<Vec<_>>().join("\n")
+    let lines = applied.changes.iter().map(|change| match change.change {
+        CatalogChangeKind::Created => described("Would create", change),
+        CatalogChangeKind::Deprecated => described("Would deprecate", change),
+        _ => described("Would change", change),
+    });
+    lines.collect::<Vec<_>>().join("\n")
 }
 
-fn planned_change(change: &CatalogChange) -> String {
-    let verb = match change.change {
-        CatalogChangeKind::Created => "create",
-        CatalogChangeKind::Deprecated => "deprecate",
-        _ => "change",
-    };
+fn described(verb: &str, change: &CatalogChange) -> String {
     let part = match change.kind {
         CatalogPart::ObjectType => "object type",
         CatalogPart::Permission => "permission",
@@ -182,7 +189,7 @@ fn planned_change(change: &CatalogChange) -> String {
         CatalogPart::Revision => "revision to",
         _ => "part",
     };
-    let mut words = vec![format!("Would {verb} the {part} {}", change.name)];
+    let mut words = vec![format!("{verb} the {part} {}", change.name)];
     words.extend(change.added.iter().map(|key| format!("+{key}")));
     words.extend(change.removed.iter().map(|key| format!("-{key}")));
     words.join(" ")
@@ -191,7 +198,7 @@ fn planned_change(change: &CatalogChange) -> String {
 async fn export(app: &App, namespace: &Namespace) -> Outcome {
     let answer = app.client()?.get(&route(&["catalog", namespace.as_str()])?, &[]).await?;
     let text =
-        serde_norway::to_string(&answer.parse::<CatalogDocument>()?).context("write the catalog as YAML")?;
+        charter_yaml::write(&answer.parse::<CatalogDocument>()?).context("write the catalog as YAML")?;
     app.out.value(&answer.body, || text)?;
     Ok(Exit::Done)
 }
@@ -205,13 +212,8 @@ pub(crate) fn parse(file: &Path, text: &str) -> Outcome<CatalogDocument> {
         ))
         .hint("`charter acl plan` reads the catalogs of Puppet"));
     }
-    // JSON is tried first, because the YAML parser refuses its escapes of emoji.
-    let document: CatalogDocument =
-        serde_json::from_str(text).or_else(|_| serde_norway::from_str(text)).map_err(|error| {
-            let line = error.location().map(|location| location.line());
-            let cause = with_invisible_character(error, text, line);
-            Failure::usage(format!("`{}` is not a catalog: {cause}", file.display()))
-        })?;
+    let document = charter_http_management::read_catalog_file(text)
+        .map_err(|error| Failure::usage(format!("`{}` is not a catalog: {error}", file.display())))?;
     if document.namespace.is_none() {
         return Err(Failure::usage(format!("`{}` has no `namespace`", file.display())));
     }

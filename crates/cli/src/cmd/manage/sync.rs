@@ -70,8 +70,10 @@ pub(crate) async fn run(app: &App, args: Args) -> Outcome {
 
 fn settings(app: &App, path: &Path) -> Outcome<Settings> {
     let text = read_document(path)?;
-    let mut file: SyncFile = serde_norway::from_str(&text)
-        .map_err(|error| Failure::usage(format!("`{}` is not a file of queries: {error}", path.display())))?;
+    let mut file: SyncFile =
+        charter_yaml::read(&text, |path| matches!(path, ["database" | "container_type" | "every"])).map_err(
+            |error| Failure::usage(format!("`{}` is not a file of queries: {error}", path.display())),
+        )?;
     let address = match (variable(DATABASE_VARIABLE), file.database.take()) {
         (Some(text), _) => Address::parse(&text, Path::new("")),
         (None, Some(text)) => Address::parse(&text, path.parent().unwrap_or(Path::new(""))),

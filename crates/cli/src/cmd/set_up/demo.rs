@@ -114,7 +114,7 @@ pub(crate) async fn run(app: &App, args: Args) -> Outcome {
         print_questions(app, &company_questions())?;
         return Ok(Exit::Done);
     }
-    let demo: Demo = serde_norway::from_str(DEMO)
+    let demo: Demo = charter_yaml::read(DEMO, charter_yaml::no_member)
         .map_err(|error| Failure::error(format!("the example can't be read: {error}")))?;
     refuse_unless_room(&client, &demo).await?;
     for (name, text) in CATALOGS {
@@ -284,7 +284,7 @@ mod tests {
 
     #[test]
     fn demo_names_only_what_it_creates() {
-        let demo: Demo = serde_norway::from_str(DEMO).unwrap();
+        let demo: Demo = charter_yaml::read(DEMO, charter_yaml::no_member).unwrap();
         let users: Vec<&str> = demo.users.iter().map(|u| u.username.as_str()).collect();
         let groups: Vec<&str> = demo.groups.iter().map(|g| g.slug.as_str()).collect();
         let objects: Vec<String> =

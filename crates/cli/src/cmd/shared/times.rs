@@ -42,12 +42,20 @@ pub(crate) fn parse_last_version(text: &str) -> Result<AsOf, String> {
 fn version(text: &str, instant_of: impl FnOnce(WrittenTime) -> Timestamp) -> Result<AsOf, String> {
     match text.parse().ok().map(instant_of).or_else(|| time_before(now(), text)) {
         Some(time) => Ok(AsOf::Time(time)),
-        None => text.parse().map_err(|_| VERSION_FORMS.to_owned()),
+        None => text.parse().map_err(|_| refusal(text, VERSION_FORMS)),
+    }
+}
+
+/// Names the missing zone of a time, and otherwise the forms that the option takes.
+fn refusal(text: &str, forms: &str) -> String {
+    match text.parse::<WrittenTime>() {
+        Err(error) if WrittenTime::in_utc(text).is_some() => error.to_string(),
+        _ => forms.to_owned(),
     }
 }
 
 fn time_after(now: Timestamp, duration: &str) -> Result<Timestamp, String> {
-    Ok(now.saturating_add_micros(micros_of(duration).ok_or(TIME_FORMS)?))
+    Ok(now.saturating_add_micros(micros_of(duration).ok_or_else(|| refusal(duration, TIME_FORMS))?))
 }
 
 fn time_before(now: Timestamp, duration: &str) -> Option<Timestamp> {

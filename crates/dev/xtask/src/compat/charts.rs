@@ -28,7 +28,7 @@ pub(super) fn surface(tree: &Tree, folder: &str) -> anyhow::Result<Surface> {
     };
     let schema = serde_json::from_str(read("values.schema.json")?)
         .with_context(|| format!("parse the schema of `{folder}`"))?;
-    let defaults = serde_norway::from_str(read("values.yaml")?)
+    let defaults = charter_yaml::read(read("values.yaml")?, |_| true)
         .with_context(|| format!("parse the values of `{folder}`"))?;
     describe(&schema, &defaults)
 }

@@ -1,6 +1,6 @@
 //! Why a request to the webhook failed, and what its response asks for.
 
-use chrono::DateTime;
+use charter_events::Timestamp;
 use reqwest::StatusCode;
 use std::{error::Error, time::Duration};
 
@@ -33,8 +33,8 @@ impl Failure {
 /// Reads seconds or a date. Anything else, and a date that has passed, asks for nothing.
 fn parse_retry_after(text: &str, unix_seconds: i64) -> Option<Duration> {
     let until_date = || {
-        let date = DateTime::parse_from_rfc2822(text).ok()?;
-        u64::try_from(date.timestamp().saturating_sub(unix_seconds)).ok()
+        let date: Timestamp = text.parse().ok()?;
+        u64::try_from((date.as_micros() / 1_000_000).saturating_sub(unix_seconds)).ok()
     };
     text.parse().ok().or_else(until_date).map(Duration::from_secs)
 }

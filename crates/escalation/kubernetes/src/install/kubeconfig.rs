@@ -35,7 +35,7 @@ pub(crate) async fn kubeconfig(config: Config) -> anyhow::Result<String> {
                 "server": server, "tls-server-name": server_name, "certificate-authority-data": authorities,
                 "proxy-url": proxy,
             });
-            return Ok(serde_norway::to_string(&json!({
+            return Ok(charter_yaml::write(&json!({
                 "apiVersion": "v1", "kind": "Config", "current-context": CONNECTOR,
                 "clusters": [{"name": CONNECTOR, "cluster": cluster}],
                 "users": [{"name": CONNECTOR, "user": {"token": str::from_utf8(&token.0)?}}],

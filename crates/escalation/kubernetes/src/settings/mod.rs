@@ -10,7 +10,7 @@ pub(crate) use target::{BoundRole, Target, scope_text};
 use crate::names::OWN_NAMESPACES;
 use anyhow::{Context, ensure};
 use charter_input::with_invisible_character;
-use serde::{Deserialize, Deserializer, Serialize, de::DeserializeOwned};
+use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
 /// The largest file of settings, in bytes. A ConfigMap that `kubectl apply` made has to hold them twice.
@@ -37,14 +37,14 @@ pub(crate) struct Settings {
     pub(crate) lease: Seconds,
     #[serde(default)]
     pub(crate) cluster_roles: Vec<String>,
-    #[serde(default, deserialize_with = "unique_keys")]
+    #[serde(default)]
     pub(crate) namespaces: NamespaceRoles,
     pub(crate) deployment: Option<Deployment>,
     #[serde(skip_serializing_if = "is_default")]
     during_outages: Option<DuringOutages>,
     #[serde(default, skip_serializing_if = "is_default")]
     pub(crate) cluster_wide: ClusterWide,
-    #[serde(default, deserialize_with = "unique_keys", skip_serializing_if = "is_default")]
+    #[serde(default, skip_serializing_if = "is_default")]
     pub(crate) namespace_groups: BTreeMap<String, NamespaceGroup>,
     #[serde(skip_serializing_if = "is_default")]
     pub(crate) direct: Option<Direct>,
@@ -99,7 +99,6 @@ pub(crate) enum ClusterWide {
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct NamespaceGroup {
-    #[serde(deserialize_with = "unique_keys")]
     pub(crate) labels: BTreeMap<String, String>,
     roles: Vec<String>,
 }
@@ -114,7 +113,7 @@ pub(crate) struct Direct {
     pub(crate) groups: Vec<String>,
     #[serde(default)]
     cluster_roles: Vec<String>,
-    #[serde(default, deserialize_with = "unique_keys")]
+    #[serde(default)]
     namespaces: NamespaceRoles,
     #[serde(skip_serializing_if = "is_default")]
     max_duration: Option<Seconds>,
@@ -148,10 +147,9 @@ fn is_default<T: Default + PartialEq>(value: &T) -> bool {
     *value == T::default()
 }
 
-/// A map would silently keep the last of two entries for one key.
-fn unique_keys<'de, D: Deserializer<'de>, T: DeserializeOwned>(deserializer: D) -> Result<T, D::Error> {
-    let mapping = serde_norway::Mapping::deserialize(deserializer)?;
-    serde_norway::from_value(mapping.into()).map_err(serde::de::Error::custom)
+/// Stored settings have `deployment: null`. Any other member without a value would withdraw or widen something.
+fn may_lack_value(path: &[&str]) -> bool {
+    matches!(path, ["deployment" | "during_outages" | "job_image"] | ["direct", "max_duration"])
 }
 
 impl Settings {
@@ -159,11 +157,7 @@ impl Settings {
     pub(crate) fn parse(bytes: &[u8]) -> anyhow::Result<Self> {
         ensure!(bytes.len() <= SETTINGS_BYTES_MAX, "the settings have more than 100 KiB");
         let text = str::from_utf8(bytes).ok().context("the settings are not UTF-8: save them as UTF-8")?;
-        let settings: Self =
-            serde_norway::from_str(text.trim_start_matches('\u{feff}')).map_err(|error| {
-                let line = error.location().map(|location| location.line());
-                anyhow::Error::msg(with_invisible_character(error, text, line))
-            })?;
+        let settings: Self = charter_yaml::read(text, may_lack_value)?;
         let explain = |error| anyhow::Error::msg(with_invisible_character(format!("{error:#}"), text, None));
         settings.validate().map_err(explain)?;
         Ok(settings)

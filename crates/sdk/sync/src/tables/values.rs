@@ -1,6 +1,7 @@
 //! Converts the values of columns to the values of items.
 
-use chrono::{DateTime, NaiveDate, NaiveDateTime, SecondsFormat, Utc};
+use charter_events::written_time::WrittenTime;
+use chrono::{DateTime, SecondsFormat};
 use serde_json::Value;
 
 /// Reads a truth value as PostgreSQL, MySQL and SQLite print it. A `BIT(1)` of MySQL is one byte.
@@ -14,12 +15,7 @@ pub(super) fn boolean(text: &str) -> Option<bool> {
 
 /// Reads a time as the databases print it. A time without an offset is in UTC, and a date stands for its beginning.
 pub(super) fn time(text: &str) -> Option<Value> {
-    let spaced = text.replacen('T', " ", 1);
-    let with_offset =
-        || DateTime::parse_from_str(&spaced, "%Y-%m-%d %H:%M:%S%.f%#z").ok().map(|it| it.to_utc());
-    let in_utc = || NaiveDateTime::parse_from_str(&spaced, "%Y-%m-%d %H:%M:%S%.f").ok();
-    let date = || NaiveDate::parse_from_str(&spaced, "%Y-%m-%d").ok()?.and_hms_opt(0, 0, 0);
-    let time: DateTime<Utc> = with_offset().or_else(|| in_utc().or_else(date).map(|it| it.and_utc()))?;
+    let time = DateTime::from_timestamp_micros(WrittenTime::in_utc(text)?.start().as_micros())?;
     Some(time.to_rfc3339_opts(SecondsFormat::Micros, true).into())
 }
 

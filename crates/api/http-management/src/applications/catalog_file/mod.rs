@@ -6,12 +6,13 @@ mod report;
 mod text;
 
 pub(crate) use command::file_command;
+pub use text::read_catalog_file;
 
 use crate::revision::{REVISION, with_revision};
 use charter_api_types as dto;
 use charter_commands::{ApplyCatalogFile, Code, Command, goals::ItemOutcome};
 use charter_control::{CommandError, PreviewSlot, Request, RequestMeta};
-use charter_events::{CorePermission, Hash, Namespace};
+use charter_events::{CorePermission, Hash, Namespace, Scope};
 use charter_http_core::{
     body::Body,
     codes, describe,
@@ -71,13 +72,33 @@ pub(crate) async fn post(
 ) -> ApiResult<dto::CatalogApplied> {
     request.require_for_directory(CorePermission::ModuleInstall)?;
     let Body { value: sent, hash } = body;
-    let invalid = |detail: String| Problem::invalid_member(codes::INVALID_VALUE, "file", detail);
-    let parsed = tokio::task::spawn_blocking(move || text::parse(&sent.file)).await;
-    let document = parsed.map_err(|_| Problem::internal())?.map_err(invalid)?;
-    let namespace =
-        document.namespace.clone().ok_or_else(|| invalid("the file has no `namespace`".to_owned()))?;
+    let (namespace, document) = read_sent(sent).await?;
     let file = file_command(namespace, document)?;
     submit(&request, file.clone().into(), &file, hash).await
+}
+
+/// Reads a catalog file as it is saved, in YAML or JSON, and returns its content.
+///
+/// This changes nothing, and does not compare the file with the present catalog.
+#[describe(operation_id = "read_catalog_file", tag = "catalog",
+    request_body = dto::CatalogFile,
+    responses((status = 200, description = "The content of the file", body = dto::CatalogDocument)))]
+pub(crate) async fn read(
+    request: AuthenticatedRequest,
+    body: Body<dto::CatalogFile>,
+) -> ApiResult<dto::CatalogDocument> {
+    request.require(CorePermission::ModuleInstall, Scope::Global)?;
+    let (_, document) = read_sent(body.value).await?;
+    Ok(ApiResponse::ok(request.policy.version(), document))
+}
+
+async fn read_sent(sent: dto::CatalogFile) -> Result<(Namespace, dto::CatalogDocument), Problem> {
+    let invalid = |detail: String| Problem::invalid_member(codes::INVALID_VALUE, "file", detail);
+    let parsed = tokio::task::spawn_blocking(move || read_catalog_file(&sent.file)).await;
+    let document = parsed.map_err(|_| Problem::internal())?.map_err(|error| invalid(error.to_string()))?;
+    let namespace =
+        document.namespace.clone().ok_or_else(|| invalid("the file has no `namespace`".to_owned()))?;
+    Ok((namespace, document))
 }
 
 /// Returns the catalog file of a namespace, which another installation can load.

@@ -1,8 +1,9 @@
 //! Reads import files: CSV with headings, or a JSON list. Parsing is strict: unknown and repeated members are refused,
 //! and every invalid line is reported with its reason.
 
-use super::LineKind;
+use super::{LineKind, rewritten_keys};
 use crate::{
+    app::App,
     cmd::shared::documents::read_text,
     exit::{Failure, Outcome},
 };
@@ -63,12 +64,16 @@ impl ImportFile {
     }
 
     /// Parses JSON, or the CSV of objects or grants.
-    pub(super) fn lines<K: LineKind>(&self) -> Outcome<Vec<Line<K::Line>>> {
-        parse_text::<K>(&self.text, self.format)
+    pub(super) fn lines<K: LineKind>(&self, app: &App) -> Outcome<Vec<Line<K::Line>>> {
+        let mut lines = raw_lines::<K>(&self.text, self.format)?;
+        if self.format == FileFormat::Csv {
+            rewritten_keys::warn(app, &rewritten_keys::examine(&mut lines));
+        }
+        Ok(parse_lines::<K>(lines))
     }
 }
 
-fn parse_text<K: LineKind>(text: &str, format: FileFormat) -> Outcome<Vec<Line<K::Line>>> {
+fn raw_lines<K: LineKind>(text: &str, format: FileFormat) -> Outcome<Vec<RawLine>> {
     let members = match format {
         FileFormat::Csv => read_csv(&K::COLUMNS, text),
         FileFormat::Json => read_json(text),
@@ -81,7 +86,7 @@ fn parse_text<K: LineKind>(text: &str, format: FileFormat) -> Outcome<Vec<Line<K
         return Err(Failure::usage(format!("more than {LINES_MAX} lines in one file"))
             .hint("import it in several parts"));
     }
-    Ok(parse_lines::<K>(members))
+    Ok(members)
 }
 
 fn format_by_extension(path: &Path) -> Option<FileFormat> {
@@ -123,7 +128,7 @@ mod tests {
     use super::{super::users::Users, *};
 
     fn read(text: &str, format: FileFormat) -> Outcome<Vec<Line<<Users as LineKind>::Line>>> {
-        parse_text::<Users>(text, format)
+        raw_lines::<Users>(text, format).map(parse_lines::<Users>)
     }
 
     fn faults(text: &str, format: FileFormat) -> Vec<(u64, String)> {

@@ -61,8 +61,8 @@ impl LineKind for Statuses {
 }
 
 /// Returns the people of a JSON file, whatever is wrong with their other values.
-pub(super) fn people_of_json(file: &ImportFile) -> Outcome<impl Iterator<Item = Person>> {
-    Ok(file.lines::<Statuses>()?.into_iter().filter_map(|line| line.read.ok()).map(Person::from))
+pub(super) fn people_of_json(app: &App, file: &ImportFile) -> Outcome<impl Iterator<Item = Person> + use<>> {
+    Ok(file.lines::<Statuses>(app)?.into_iter().filter_map(|line| line.read.ok()).map(Person::from))
 }
 
 impl ReportedLine for Slug {

@@ -13,6 +13,7 @@ mod listed;
 mod objects;
 mod origin;
 mod report;
+mod rewritten_keys;
 mod users;
 
 use crate::{
@@ -144,7 +145,7 @@ pub(crate) async fn run(app: &App, mut verb: Verb) -> Outcome {
         Verb::Groups(args) => directory::import_groups(app, &args).await,
         Verb::Objects(args) => import_objects(app, args).await,
         Verb::Grants(args) => {
-            import(app, &args, grants::Grants::default(), args.read()?.lines::<grants::Grants>()?).await
+            import(app, &args, grants::Grants::default(), args.read()?.lines::<grants::Grants>(app)?).await
         }
     }
 }
@@ -170,7 +171,7 @@ fn report_invalid<L: ReportedLine>(
 }
 
 async fn import_objects(app: &App, args: Args) -> Outcome {
-    let lines = args.read()?.lines::<objects::Objects>()?;
+    let lines = args.read()?.lines::<objects::Objects>(app)?;
     if lines.iter().any(|line| line.read.is_err()) {
         return report_invalid(app, &args, Columns::OBJECTS.what, lines);
     }

@@ -42,11 +42,7 @@ pub(crate) fn manifests(settings: &Settings) -> anyhow::Result<String> {
 
 /// kubectl reads YAML 1.1, in which a plain `no` or `1_0` is no text. JSON quotes them.
 fn document(object: &Value) -> anyhow::Result<String> {
-    if has_ambiguous_text(object) {
-        Ok(format!("{object:#}\n"))
-    } else {
-        Ok(serde_norway::to_string(object)?)
-    }
+    if has_ambiguous_text(object) { Ok(format!("{object:#}\n")) } else { Ok(charter_yaml::write(object)?) }
 }
 
 fn has_ambiguous_text(value: &Value) -> bool {

@@ -1,7 +1,6 @@
 //! The admission policies. Their files belong to the chart, which fills in the same placeholders.
 
 use crate::settings::{ClusterWide, Settings, Target};
-use serde::Deserialize;
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
 
@@ -43,8 +42,8 @@ pub(super) fn policies(settings: &Settings) -> String {
 /// A policy and its binding have the same name.
 pub(in crate::install) fn policy_names(settings: &Settings) -> anyhow::Result<BTreeSet<String>> {
     let mut names = BTreeSet::new();
-    for document in serde_norway::Deserializer::from_str(&policies(settings)) {
-        names.extend(kube::api::DynamicObject::deserialize(document)?.metadata.name);
+    for document in charter_yaml::documents(&policies(settings))? {
+        names.extend(document.to::<kube::api::DynamicObject>(|_| true)?.metadata.name);
     }
     Ok(names)
 }

@@ -63,7 +63,7 @@ pub(super) async fn import_users(app: &App, args: &UserArgs) -> Outcome {
     let file = read_users(app, args)?;
     let mut lines = match &file {
         UserFile::Json(json) => people::checked(
-            json.lines::<Users>()?.into_iter().map(|line| line.map(|user| Entry::Person(user.into()))),
+            json.lines::<Users>(app)?.into_iter().map(|line| line.map(|user| Entry::Person(user.into()))),
         ),
         UserFile::Export(export) => people::checked(export.entries().map(Line::from)),
     };
@@ -91,7 +91,7 @@ fn read_users(app: &App, args: &UserArgs) -> Outcome<UserFile> {
     if file.format == FileFormat::Json && args.column.is_empty() {
         return Ok(UserFile::Json(file));
     }
-    let export = read_export(file, args, Subject::Users)?;
+    let export = read_export(app, file, args, Subject::Users)?;
     if args.column.is_empty() {
         refuse_suspicious_column(&export, &Columns::USERS)?;
     }
@@ -108,7 +108,7 @@ fn read_users(app: &App, args: &UserArgs) -> Outcome<UserFile> {
 async fn suspend_leavers(app: &App, args: &Args, file: &UserFile) -> Outcome<()> {
     let known = KnownUsers::read(&app.client()?).await?;
     let leavers = match file {
-        UserFile::Json(json) => people::leavers(app, leavers::people_of_json(json)?, &known),
+        UserFile::Json(json) => people::leavers(app, leavers::people_of_json(app, json)?, &known),
         UserFile::Export(export) => people::leavers(app, export.people_despite_faults(), &known),
     };
     leavers.suspend(app, args).await
@@ -127,9 +127,9 @@ fn read_groups(
     let file = args.import.read()?;
     let has_options = !args.column.is_empty() || group.is_some();
     if file.format == FileFormat::Json && !has_options && only.is_empty() {
-        return Ok(file.lines::<Groups>()?.into_iter().map(|line| line.map(MemberLine::from)).collect());
+        return Ok(file.lines::<Groups>(app)?.into_iter().map(|line| line.map(MemberLine::from)).collect());
     }
-    let export = read_export(file, args, Subject::Groups)?;
+    let export = read_export(app, file, args, Subject::Groups)?;
     if !has_options {
         refuse_suspicious_column(&export, &Columns::GROUPS)?;
     }
@@ -161,7 +161,7 @@ impl<T> From<lists::Line<T>> for Line<T> {
 }
 
 /// Takes the file, so that its text is freed once its used cells are kept.
-fn read_export(file: ImportFile, args: &UserArgs, subject: Subject) -> Outcome<Export> {
+fn read_export(app: &App, file: ImportFile, args: &UserArgs, subject: Subject) -> Outcome<Export> {
     if file.format == FileFormat::Json {
         return Err(Failure::usage(
             "`--column`, `--group` and `--only` are for CSV and LDIF, and this file is JSON",
@@ -171,13 +171,15 @@ fn read_export(file: ImportFile, args: &UserArgs, subject: Subject) -> Outcome<E
         return Err(Failure::usage("the file is empty: it has no line of headings"));
     }
     let options = ReadOptions { subject, now: now(), choices: &args.column, unescape_formula };
-    Export::read(&file.text, &options).map_err(|invalid| match (invalid, file.format) {
+    let export = Export::read(&file.text, &options).map_err(|invalid| match (invalid, file.format) {
         (InvalidList::NoHeadings, FileFormat::Ldif) => {
             Failure::usage("the file does not begin with `dn:`, as LDIF does")
                 .hint("remove the lines above the first entry")
         }
         (invalid, _) => refusal(invalid),
-    })
+    })?;
+    super::rewritten_keys::warn(app, &export.doubtful_keys());
+    Ok(export)
 }
 
 /// Among nothing but Charter's own columns, an unknown column may be a mistyped `status`. A title shows that a person

@@ -1,16 +1,33 @@
-//! Times, in microseconds since 1970 UTC. They are read and written as RFC 3339. Nothing here reads a clock.
+//! Times, in microseconds since 1970 UTC. They are written as RFC 3339. Nothing here reads a clock.
+
+pub(crate) mod reader;
 
 use chrono::{DateTime, Datelike, Timelike, Utc};
+use reader::Reading;
 use serde::{Deserialize, Deserializer, Serialize, Serializer, de};
 
 /// A time in whole microseconds since 1970-01-01T00:00:00Z, from year 1 to year 9999.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Default)]
 pub struct Timestamp(i64);
 
-/// The text is not an RFC 3339 time, or is outside the years 1 to 9999 or finer than a microsecond.
+/// The text is no time with a zone, or is outside the years 1 to 9999.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[error("`{0}` is not an RFC 3339 time with at most six decimals, in the years 1 to 9999")]
-pub struct InvalidTimestamp(String);
+#[error("`{text}` {cause}")]
+pub struct InvalidTimestamp {
+    text: String,
+    cause: &'static str,
+}
+
+impl InvalidTimestamp {
+    pub(crate) fn new(text: &str, cause: &'static str) -> Self {
+        Self { text: text.chars().take(64).collect(), cause }
+    }
+
+    /// Returns the error for a time of day without a zone.
+    pub(crate) fn without_zone(text: &str) -> Self {
+        Self::new(text, "has no time zone: add `Z` for UTC, or an offset such as `+01:00`")
+    }
+}
 
 impl Timestamp {
     /// 9999-12-31T23:59:59.999999Z, the latest time.
@@ -87,12 +104,14 @@ impl std::str::FromStr for Timestamp {
     type Err = InvalidTimestamp;
 
     fn from_str(text: &str) -> Result<Self, Self::Err> {
-        let invalid = || InvalidTimestamp(text.chars().take(64).collect());
-        let time = DateTime::parse_from_rfc3339(text).map_err(|_| invalid())?;
-        if time.timestamp_subsec_nanos() % 1_000 != 0 {
-            return Err(invalid());
+        match reader::read(text) {
+            Some(Reading::Exact(time)) => Ok(time),
+            Some(Reading::WithoutZone(_)) => Err(InvalidTimestamp::without_zone(text)),
+            Some(Reading::Date(_)) | None => Err(InvalidTimestamp::new(
+                text,
+                "is not an RFC 3339 time such as 2026-03-01T12:00:00Z, in the years 1 to 9999",
+            )),
         }
-        Self::from_micros(time.timestamp_micros()).ok_or_else(invalid)
     }
 }
 
@@ -154,7 +173,6 @@ mod tests {
             "2026-03-01",
             "2026-03-01T12:00:00",
             "2026-02-30T00:00:00Z",
-            "2026-03-01T12:00:00.0000001Z",
             "10000-01-01T00:00:00Z",
             "-1",
         ] {
