@@ -155,8 +155,8 @@ fn duplicate_entries_are_refused() {
             "t.yaml:20: scenario 1 `valid`: grants[0]: grant `owner:server:s` is listed twice",
         ),
         ("name: valid", "name: valid\nname: valid", "t.yaml:2: scenario 1: `name` is listed twice"),
-        ("  empty:", "  on-objects:", "t.yaml:12: scenario 1: roles: `on-objects` is listed twice"),
-        ("g: [a]", "g: [a]\n  g: [a]", "t.yaml:10: scenario 1: groups: `g` is listed twice"),
+        ("  empty:", "  on-objects:", "t.yaml:14: scenario 1: roles: `on-objects` is listed twice"),
+        ("g: [a]", "g: [a]\n  g: [a]", "t.yaml:11: scenario 1: groups: `g` is listed twice"),
     ] {
         assert!(VALID.contains(from), "{from}");
         assert_eq!(refusal(&VALID.replacen(from, to, 1)), error);
