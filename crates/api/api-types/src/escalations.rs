@@ -92,6 +92,10 @@ pub struct Eligibility {
     /// The user who gave it, if it no longer counts for them: it needs no approval, and they have lost its role.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub ended_for: Option<UserRef>,
+    /// In what a group gives: who gave the eligibility, when and why.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub origin: Option<crate::Origin>,
 }
 
 /// The eligibilities by which users could get the access that a response is about. A deny may still stop them.

@@ -98,6 +98,10 @@ pub struct GroupAccess {
     pub approves: Vec<crate::Eligibility>,
     /// The ceilings that bind or except the members.
     pub ceilings: Vec<crate::Ceiling>,
+    /// The directory that created the group over SCIM, and that manages its members.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub directory: Option<crate::UserRef>,
 }
 
 /// A member of a group.

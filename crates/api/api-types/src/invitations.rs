@@ -34,6 +34,10 @@ pub struct InvitationCreate {
     /// The id, username or external id of a user whose groups and grants the account gets too, as by `copy-access`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub same_access_as: Option<String>,
+    /// With `same_access_as`: the ids of that user's groups and grants that are not copied.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[schema(max_items = 1000)]
+    pub leave_out: Vec<uuid::Uuid>,
 }
 
 /// How the user gets their link.

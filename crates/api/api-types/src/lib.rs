@@ -191,8 +191,8 @@ pub use scim::{
 };
 pub use servers::{ClockState, Server};
 pub use session::{
-    BeganBy, ChangePasswordRequest, CurrentUser, OwnNames, Session, SessionStarted, SetupRequest, SetupState,
-    SignInRequest, Token, TokenIssued, TokenRequest,
+    BeganBy, ChangePasswordRequest, CurrentUser, OptionalFeature, OwnNames, Session, SessionStarted,
+    SetupRequest, SetupState, SignInRequest, Token, TokenIssued, TokenRequest,
 };
 pub use sign_ins::{SignInEntry, SignInList, SignInOutcome, SignInProof};
 pub use summary::{

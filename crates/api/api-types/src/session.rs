@@ -110,6 +110,26 @@ pub struct CurrentUser {
     #[serde(default, rename = "mask", skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<Vec<String>>)]
     pub token_permissions: Option<Vec<Pattern>>,
+    /// The features that the installation has not used. A user interface can leave out their screens and permissions.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub unused_features: Vec<OptionalFeature>,
+}
+
+/// A feature that many installations never use.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(rename_all = "snake_case")]
+#[non_exhaustive]
+pub enum OptionalFeature {
+    /// No module is installed.
+    Modules,
+    /// No agent is enrolled.
+    Agents,
+    /// No app was deployed.
+    Deploys,
+    /// No access file was applied.
+    AccessFiles,
+    /// No Kubernetes cluster was connected.
+    Clusters,
 }
 
 /// The names that other systems may know the caller by.

@@ -175,6 +175,17 @@ pub struct UserCreate {
     /// The initial password. A service has none.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub password: Option<Secret>,
+    /// The ids or slugs of groups that the account joins.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[schema(max_items = 100)]
+    pub groups: Vec<String>,
+    /// The id, username or external id of a user whose groups and grants the account gets too, as by `copy-access`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub same_access_as: Option<String>,
+    /// With `same_access_as`: the ids of that user's groups and grants that are not copied.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[schema(max_items = 1000)]
+    pub leave_out: Vec<uuid::Uuid>,
 }
 
 /// Changes to a user. Absent members stay as they are; null removes a value.

@@ -137,7 +137,7 @@ static ROUTES: &[Route] = routes! {
     read   GET    "/api/v1/groups/{id}/members", Key(CorePermission::GroupRead),
            [LIMIT, CURSOR, AS_OF], groups::members + ForUsers + Names("group");
     read   GET    "/api/v1/groups/{id}/memberships", Key(CorePermission::GroupRead),
-           [LIMIT, CURSOR, AS_OF], groups::memberships + ForUsers + Names("group");
+           [LIMIT, CURSOR, groups::MEMBER, AS_OF], groups::memberships + ForUsers + Names("group");
     write  POST   "/api/v1/groups/{id}/members", Key(CorePermission::GroupManage), [],
            groups::change_members + ForUsers + Names("group");
     write  PUT    "/api/v1/groups/{id}/members/{user}", Key(CorePermission::GroupManage), [],

@@ -10,7 +10,7 @@ use crate::{
     secret::{SESSION_PREFIX, SecretText, new_secret, random_bytes},
     signed_in::SignedIn,
 };
-use charter_commands::{ChangePassword, Code, EditUser, RegisterUser};
+use charter_commands::{ChangePassword, Code, Command, CommandBatch, EditUser, RegisterUser};
 use charter_engine::{
     ClientKey, CommandError, Credential, NewCredential, Precondition, Receipt, Request, RequestMeta,
 };
@@ -205,10 +205,30 @@ impl Accounts {
         new: NewUser,
         meta: RequestMeta,
     ) -> Result<Receipt, IdentityError> {
+        self.register_user_with(caller, new, |_| Vec::new(), meta).await
+    }
+
+    /// Does the same, and makes further changes for the new user in the same command.
+    ///
+    /// # Errors
+    /// [`IdentityError`].
+    pub async fn register_user_with(
+        &self,
+        caller: Caller,
+        new: NewUser,
+        further: impl FnOnce(UserId) -> Vec<Command>,
+        meta: RequestMeta,
+    ) -> Result<Receipt, IdentityError> {
         let NewUser { kind, profile: names, password } = new;
         let PreparedUser { user, profile, key } = self.prepare_user_for(&caller, &names)?;
-        let command = RegisterUser { user, kind, profile, has_password: password.is_some() };
-        let request = Request { secrets: vec![key], ..Request::new(caller, command.into(), meta) };
+        let register = Command::from(RegisterUser { user, kind, profile, has_password: password.is_some() });
+        let further = further(user);
+        let command = if further.is_empty() {
+            register
+        } else {
+            CommandBatch::of([register].into_iter().chain(further)).into()
+        };
+        let request = Request { secrets: vec![key], ..Request::new(caller, command, meta) };
         match &password {
             Some(password) => self.submit_with_password(request, user, password, Some(&names)).await,
             None => Ok(self.engine.submit(request).await?),

@@ -180,8 +180,7 @@ async fn start_shows_the_reviewers_and_a_revocation_warns_of_access_that_remains
         api.by(&olga, "POST", "/commands/preview", preview(&answers, json!({"revoke": [1]}))).await;
     let answered = api.by(&olga, "POST", &answers, json!({"revoke": [1]})).await;
 
-    let warning =
-        json!(["item 1: noor keeps some of this access, through other access that you may not see"]);
+    let warning = json!(["noor keeps some of this access, through other access that you may not see"]);
     assert_eq!([&previewed.body["warnings"], &answered.body["warnings"]], [&warning; 2]);
     assert_eq!(
         api.admin("POST", &format!("{review}/close"), Value::Null).await.body["counts"]["still_have"],

@@ -35,6 +35,7 @@ const MISSPELT: &[(&str, &str, &str, u16)] = &[
     ("/permissions", "scope", "objekt", 400),
     ("/ceilings", "scope", "folder:ue", 404),
     ("/customers", "integration", "dcos", 404),
+    ("/groups/{id}/memberships", "user", "alicia", 404),
     ("/groups", "home", "folder:ue", 404),
     ("/roles", "home", "folder:ue", 404),
     ("/roles", "scope", "globl", 400),
@@ -109,6 +110,7 @@ const OTHER_PARAMETERS: &[&str] = &[
 #[tokio::test]
 async fn misspelt_name_in_filter_is_an_error() {
     let api = Api::populated().await;
+    api.admin("POST", "/groups", serde_json::json!({"slug": "ops"})).await.ok(201);
     let review = crate::access_reviews::start(&api, "global").await;
     let from = format!("from={}&", api.head());
     for &(path, parameter, name, status) in MISSPELT {
@@ -119,7 +121,8 @@ async fn misspelt_name_in_filter_is_an_error() {
             "/history/periods" => "from=0&user=ada&",
             _ => "",
         };
-        let path = path.replace("{type}/{id}", "server/s1").replace("{id}", &review);
+        let path = path.replace("{type}/{id}", "server/s1").replace("/groups/{id}", "/groups/ops");
+        let path = path.replace("{id}", &review);
         let reply = api.admin("GET", &format!("{path}?{required}{parameter}={name}"), Value::Null).await;
         assert_eq!(reply.status, status, "{path} {parameter}={name}: {}", reply.text);
         // An earlier client looks this way whether a namespace is registered.

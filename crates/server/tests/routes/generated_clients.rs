@@ -133,7 +133,7 @@ fn optional_list_of_a_request_can_be_null_unless_an_empty_list_means_the_same_as
 }
 
 /// The server reads each of these lists as empty if it is absent.
-const EMPTY_MEANS_NONE: [&str; 25] = [
+const EMPTY_MEANS_NONE: [&str; 28] = [
     "AccessReviewAnswers.keep",
     "AccessReviewAnswers.revoke",
     "AccessReviewCreate.reviewers",
@@ -152,6 +152,7 @@ const EMPTY_MEANS_NONE: [&str; 25] = [
     "GrantBatch.unchanged",
     "IntegrationCreate.acts_for",
     "InvitationCreate.groups",
+    "InvitationCreate.leave_out",
     "MapRequest.closed",
     "MapRequest.open",
     "MembersChange.add",
@@ -159,4 +160,6 @@ const EMPTY_MEANS_NONE: [&str; 25] = [
     "RoleCreate.permissions",
     "ScimUser.groups",
     "TypeDescription.actions",
+    "UserCreate.groups",
+    "UserCreate.leave_out",
 ];

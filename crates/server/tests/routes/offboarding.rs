@@ -90,6 +90,37 @@ async fn invitation_with_access_is_one_command_and_is_withdrawn_in_one() {
 }
 
 #[tokio::test]
+async fn new_account_gets_a_colleague_s_access_without_what_is_left_out() {
+    let api = with_kofi().await;
+    let crew = api.admin("GET", "/groups/crew", Value::Null).await.ok(200).body["id"].take();
+    let new = |leave_out: Value| json!({"username": "jun", "same_access_as": "kofi", "leave_out": leave_out});
+    let head = api.head();
+    for route in ["/users", "/invitations"] {
+        api.admin("POST", route, new(json!([api.id_of("kofi")]))).await.refused(422, "invalid_value");
+    }
+    api.unchanged_since(head);
+
+    api.admin("POST", "/users", new(json!([crew]))).await.ok(201);
+
+    assert_eq!(access_of(&api, "jun").await, [false, true, false]);
+}
+
+#[tokio::test]
+async fn group_says_who_gave_each_grant_and_who_added_one_member() {
+    let api = with_kofi().await;
+    api.user("jun").await;
+    api.admin("PUT", "/groups/crew/members/jun", Value::Null).await.ok(204);
+
+    let group = api.admin("GET", "/groups/crew?details=true", Value::Null).await.ok(200).body;
+    let path = format!("/groups/crew/memberships?user={}", api.id_of("jun"));
+    let members = api.admin("GET", &path, Value::Null).await.ok(200).body;
+
+    assert!(group["gives"]["grants"][0]["origin"]["offset"].is_u64(), "{group}");
+    assert_eq!(members["items"].as_array().unwrap().len(), 1);
+    assert_eq!(members["items"][0]["username"], "jun");
+}
+
+#[tokio::test]
 async fn offboarding_ends_the_tokens_that_the_user_issued() {
     let api = with_kofi().await;
     api.admin("POST", "/users", json!({"username": "robot", "kind": "service"})).await.ok(201);

@@ -19,6 +19,12 @@ impl Policy {
         self.has_kubernetes_type(object, NAMESPACE)
     }
 
+    /// Whether a connector has registered the type of clusters.
+    #[doc(hidden)]
+    pub fn knows_clusters(&self) -> bool {
+        self.object_type(CLUSTER).is_some_and(|known| known.namespace.as_str() == CATALOG)
+    }
+
     pub(crate) fn is_in_cluster(&self, scope: Scope) -> bool {
         matches!(scope, Scope::Object(object) if self.is_cluster(object) || self.is_cluster_namespace(object))
     }

@@ -125,6 +125,13 @@ impl Policy {
         matches!(self.creator_of_group(group), Some(Creator::Person(id) | Creator::Service(id)) if id == user)
     }
 
+    /// Returns the directory that has created a group.
+    #[doc(hidden)]
+    pub fn directory_of_group(&self, group: GroupId) -> Option<UserId> {
+        let Some(Creator::Service(service)) = self.creator_of_group(group) else { return None };
+        self.is_directory(service).then_some(service)
+    }
+
     fn creator_of_group(&self, group: GroupId) -> Option<Creator> {
         self.groups.get(self.group_ix(group)?)?.created_by
     }

@@ -1,5 +1,6 @@
 //! The routes for ceilings.
 
+use crate::views::ceiling_origins::with_origins;
 use charter_api_types as dto;
 use charter_commands::{RemoveCeiling, SetCeiling};
 use charter_events::{CeilingId, CeilingSet, CorePermission, GroupId};
@@ -11,7 +12,7 @@ use charter_http_core::{
     problem::Problem,
     request_context::{AuthenticatedRequest, RequiredPermission},
     response::{ApiResponse, ApiResult},
-    views::{UserNames, can_see_ceiling, ceiling},
+    views::can_see_ceiling,
 };
 
 pub(crate) const SCOPE: Parameter = Parameter::text(
@@ -106,17 +107,4 @@ pub(crate) async fn remove(request: AuthenticatedRequest, body: NoBody) -> ApiRe
 
 fn path_id(request: &AuthenticatedRequest) -> CeilingId {
     request.path_param("id").parse().unwrap_or(CeilingId::UNKNOWN)
-}
-
-async fn with_origins(request: &AuthenticatedRequest, all: &[CeilingSet]) -> Vec<dto::Ceiling> {
-    let origin = |terms: &CeilingSet| request.policy.ceiling_origin(terms.ceiling);
-    let setter = |terms: &CeilingSet| origin(terms)?.set_by.filter(|_| request.integration().is_none());
-    let setters: Vec<_> = all.iter().filter_map(setter).collect();
-    let names = UserNames::of(request, setters).await;
-    let convert = |terms| dto::Ceiling {
-        set_at: origin(terms).map(|origin| origin.set_at),
-        set_by: setter(terms).map(|user| names.user(user)),
-        ..ceiling(request, terms)
-    };
-    all.iter().map(convert).collect()
 }

@@ -21,12 +21,13 @@ use charter_http::{
             origins::{Given, Origins},
             question_details::DETAILS,
         },
-        lists::search,
+        lists::{filters, search},
     },
 };
 use charter_http_core::{
     body::{Body, NoBody, Patch},
     describe, filtered_page,
+    parameter::Parameter,
     problem::Problem,
     request_context::{AuthenticatedRequest, PageRequest},
     response::{ApiResponse, ApiResult},
@@ -198,8 +199,10 @@ pub(crate) async fn delete(request: AuthenticatedRequest, body: NoBody) -> ApiRe
     responses((status = 200, description = "One page of members", body = dto::List<dto::UserRef>)))]
 pub(crate) async fn members(request: AuthenticatedRequest) -> ApiResult<dto::List<dto::UserRef>> {
     let group = path_group(&request, CorePermission::GroupRead)?;
-    Ok(ApiResponse::ok(request.policy.version(), page_of_members(&request, group.id).await?))
+    Ok(ApiResponse::ok(request.policy.version(), page_of_members(&request, group.id, None).await?))
 }
+
+pub(crate) const MEMBER: Parameter = Parameter::text("user", "Only this member: id, username or external id");
 
 /// Lists the members of a group with who added them, when and why, oldest account first.
 #[describe(operation_id = "list_memberships", tag = "groups",
@@ -207,7 +210,12 @@ pub(crate) async fn members(request: AuthenticatedRequest) -> ApiResult<dto::Lis
     responses((status = 200, description = "One page of members", body = dto::List<dto::GroupMember>)))]
 pub(crate) async fn memberships(request: AuthenticatedRequest) -> ApiResult<dto::List<dto::GroupMember>> {
     let group = path_group(&request, CorePermission::GroupRead)?.id;
-    let dto::List { items, next } = page_of_members(&request, group).await?;
+    let only = match request.params.text(MEMBER) {
+        None => None,
+        // A caller who may not know which users exist gets an empty list.
+        Some(name) => Some(filters::user(&request, MEMBER.name, name)?.unwrap_or(UserId::UNKNOWN)),
+    };
+    let dto::List { items, next } = page_of_members(&request, group, only).await?;
     let origins = Origins::of(&request, items.iter().map(|user| Given::Membership(group, user.id))).await;
     let member = |user: dto::UserRef| dto::GroupMember {
         origin: origins.get(Given::Membership(group, user.id)),
@@ -222,11 +230,13 @@ pub(crate) async fn memberships(request: AuthenticatedRequest) -> ApiResult<dto:
 async fn page_of_members(
     request: &AuthenticatedRequest,
     group: GroupId,
+    only: Option<UserId>,
 ) -> Result<dto::List<dto::UserRef>, Problem> {
     let page = request.page_from_query()?;
     let mut rest: Vec<(Position, UserId)> = request
         .policy
         .members(group)
+        .filter(|user| only.is_none_or(|only| only == *user))
         .filter_map(|user| request.policy.user(user).map(|view| (view.position, user)))
         .filter(|(position, _)| page.after().is_none_or(|after| *position > after))
         .collect();

@@ -1,13 +1,12 @@
 //! Invitations and password resets. Both use one-time links.
 
-use super::offboarding::Access;
+use super::copied_access::{Access, FirstAccess};
 use crate::sign_in::oidc::begin_link_command;
 use charter_api_types as dto;
 use charter_control::{EmailStatus, InvitationAcceptance, IssuedInvitation, SecretText};
 use charter_events::{CorePermission, Profile, Scope, UserId};
 use charter_http_core::{
     body::{Body, NoBody},
-    codes::Code,
     describe,
     problem::Problem,
     request_context::{AuthenticatedRequest, PublicRequest},
@@ -15,8 +14,6 @@ use charter_http_core::{
     views::{self, UserNames},
 };
 use charter_policy::UserStatus;
-
-const GROUPS_MAX: usize = 100;
 
 /// Invites a person.
 ///
@@ -34,7 +31,12 @@ pub(crate) async fn invite(
     body: Body<dto::InvitationCreate>,
 ) -> ApiResult<dto::Invitation> {
     let Body { value: new, hash } = body;
-    let access = first_access(&request, &new)?;
+    let wanted = FirstAccess {
+        groups: &new.groups,
+        same_access_as: new.same_access_as.as_deref(),
+        leave_out: &new.leave_out,
+    };
+    let access = Access::of_new_account(&request, wanted)?;
     let profile = Profile {
         username: new.username,
         display_name: new.display_name,
@@ -56,24 +58,6 @@ pub(crate) async fn invite(
         .await?;
     let location = format!("/api/v1/users/{}", invited.user);
     Ok(ApiResponse::created(invited.receipt.last, location, to_response(&request, invited).await?))
-}
-
-fn first_access(request: &AuthenticatedRequest, new: &dto::InvitationCreate) -> Result<Access, Problem> {
-    if new.groups.len() > GROUPS_MAX {
-        let detail = format!("must have at most {GROUPS_MAX} groups");
-        return Err(Problem::invalid_member(Code::LimitExceeded, "groups", detail));
-    }
-    let colleague =
-        new.same_access_as.as_deref().map(|name| Access::of_colleague(request, name, "same_access_as"));
-    let mut access = colleague.transpose()?.unwrap_or_default();
-    for name in &new.groups {
-        request.require(CorePermission::GroupManage, Scope::Global)?;
-        let group = request
-            .resolve_group(name)
-            .ok_or_else(|| Problem::no_such("group", name).with_field("groups"))?;
-        access.groups.push(group);
-    }
-    Ok(access)
 }
 
 /// Lists the invitations that were not accepted yet, oldest first.

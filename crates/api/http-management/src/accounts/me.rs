@@ -48,8 +48,25 @@ pub(crate) async fn me(request: AuthenticatedRequest) -> ApiResult<dto::CurrentU
         policy_version: request.policy.version(),
         valid_until: request.policy.valid_until(request.user, request.now),
         token_permissions: request.caller.token_permissions().map(<[_]>::to_vec),
+        unused_features: unused_features(&request),
     };
     Ok(ApiResponse::ok(request.policy.version(), me))
+}
+
+/// An application and its customers learn nothing about the rest of the installation.
+fn unused_features(request: &AuthenticatedRequest) -> Vec<dto::OptionalFeature> {
+    if request.integration().is_some() || request.is_for_customer() {
+        return Vec::new();
+    }
+    let policy = &request.policy;
+    let uses = [
+        (dto::OptionalFeature::Modules, policy.modules().next().is_some()),
+        (dto::OptionalFeature::Agents, policy.agents().next().is_some()),
+        (dto::OptionalFeature::Deploys, policy.object_type(charter_events::names::APP).is_some()),
+        (dto::OptionalFeature::AccessFiles, policy.object_type(charter_events::names::ACL_SET).is_some()),
+        (dto::OptionalFeature::Clusters, policy.knows_clusters()),
+    ];
+    uses.into_iter().filter(|(_, is_used)| !is_used).map(|(feature, _)| feature).collect()
 }
 
 /// Changes the caller's own password.

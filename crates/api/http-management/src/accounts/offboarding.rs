@@ -1,13 +1,14 @@
 //! Many changes for one user at once: the access of a colleague, and the end of all access.
 
+use super::copied_access::{Access, copy_of};
 use super::users::{path_user, respond_with_user};
 use charter_api_types as dto;
 use charter_commands::{
-    AddMember, Code, Command, CommandBatch, IssueGrant, LockOut, OffboardUser,
+    Code, CommandBatch, LockOut, OffboardUser,
     acceptance::is_acceptable,
     offboarding::{AccountEnd, Belongings},
 };
-use charter_events::{Content, CorePermission, GroupId, Scope, Subject, TokenId, UserId};
+use charter_events::{CorePermission, Scope, Subject, TokenId, UserId};
 use charter_http::views::access::eligible_access;
 use charter_http_core::{
     body::Body,
@@ -18,7 +19,7 @@ use charter_http_core::{
     response::{ApiResponse, ApiResult},
     views::{self, UserNames},
 };
-use charter_policy::{ContentView, GrantView, UserStatus};
+use charter_policy::UserStatus;
 
 const LISTED_OBJECTS_MAX: usize = 20;
 const LISTED_ACCOUNTS_MAX: usize = 100;
@@ -36,7 +37,7 @@ pub(crate) async fn copy_access(
     body: Body<dto::CopyAccessRequest>,
 ) -> ApiResult<dto::CopiedAccess> {
     let user = path_user(&request, CorePermission::UserRead)?;
-    let mut access = Access::of_colleague(&request, &body.value.from, "from")?;
+    let mut access = Access::of_colleague(&request, &body.value.from, "from", &[])?;
     let policy = &request.policy;
     access.groups.retain(|group| !policy.is_member(*group, user));
     access.grants.retain(|new| {
@@ -53,65 +54,6 @@ pub(crate) async fn copy_access(
     }
     let receipt = request.submit(CommandBatch::of(commands), body.hash).await?;
     Ok(ApiResponse::ok(receipt.last, copied))
-}
-
-/// Groups and grants for a user who may have no id yet.
-#[derive(Default)]
-pub(crate) struct Access {
-    pub(crate) groups: Vec<GroupId>,
-    grants: Vec<IssueGrant>,
-}
-
-impl Access {
-    /// A copy without the denies that the caller can't read would give more than the colleague has. So it is refused.
-    pub(crate) fn of_colleague(
-        request: &AuthenticatedRequest,
-        name: &str,
-        field: &str,
-    ) -> Result<Self, Problem> {
-        for key in [CorePermission::UserRead, CorePermission::GroupRead] {
-            request.require(key, Scope::Global)?;
-        }
-        let policy = &request.policy;
-        let user = request.find_user(name).ok_or_else(|| Problem::no_such("user", name).with_field(field))?;
-        let is_copied = |grant: &GrantView<'_>| {
-            !grant.is_owner_grant
-                && !grant.has_ended(request.now)
-                && !policy.is_escalation_grant(grant.id)
-                && policy.access_request_of_grant(grant.id).is_none()
-        };
-        let grants: Vec<_> = policy.grants_of(Subject::User(user)).filter(is_copied).collect();
-        if !grants.iter().all(|grant| views::can_see_grant(request, grant)) {
-            return Err(Problem::forbidden(CorePermission::GrantRead.as_str())
-                .with_purpose("to copy the grants of this user"));
-        }
-        Ok(Self {
-            groups: policy.joined_groups_of(user).collect(),
-            grants: grants.iter().map(|grant| copy_of(grant, UserId::UNKNOWN)).collect(),
-        })
-    }
-
-    pub(crate) fn commands_for(self, user: UserId) -> Vec<Command> {
-        let members = self.groups.into_iter().map(|group| AddMember { group, user }.into());
-        let subject = Subject::User(user);
-        members.chain(self.grants.into_iter().map(|grant| IssueGrant { subject, ..grant }.into())).collect()
-    }
-}
-
-fn copy_of(grant: &GrantView<'_>, user: UserId) -> IssueGrant {
-    IssueGrant {
-        subject: Subject::User(user),
-        content: match &grant.content {
-            ContentView::Role(role) => Content::Role(*role),
-            ContentView::Keys(keys) => Content::Keys(keys.iter().copied().cloned().collect()),
-        },
-        scope: grant.scope,
-        effect: grant.effect,
-        not_before: grant.not_before,
-        expires_at: grant.expires_at,
-        affects: grant.reach.affects,
-        child_types: grant.reach.child_types,
-    }
 }
 
 /// Lists what an offboarding would take from a user.

@@ -1,5 +1,6 @@
 //! The routes for users.
 
+use super::copied_access::{Access, FirstAccess};
 use crate::{
     own_resources,
     views::{self, UserNames},
@@ -95,6 +96,12 @@ pub(crate) async fn create(
     body: Body<dto::UserCreate>,
 ) -> ApiResult<dto::User> {
     let Body { value: new, hash } = body;
+    let wanted = FirstAccess {
+        groups: &new.groups,
+        same_access_as: new.same_access_as.as_deref(),
+        leave_out: &new.leave_out,
+    };
+    let access = Access::of_new_account(&request, wanted)?;
     let profile = Profile {
         username: new.username,
         display_name: new.display_name,
@@ -109,7 +116,12 @@ pub(crate) async fn create(
         .app
         .control
         .accounts()
-        .register_user(request.caller.clone(), new, request.begin_command(hash).await?)
+        .register_user_with(
+            request.caller.clone(),
+            new,
+            |user| access.commands_for(user),
+            request.begin_command(hash).await?,
+        )
         .await?;
     let id = UserId::new(receipt.created.ok_or_else(Problem::internal)?);
     let (user, changed_at) = user_after(&request, receipt.last, id).await?;

@@ -1,5 +1,6 @@
 //! The views that only the routes of this crate need, beside those that all protocols share.
 
+pub(crate) mod ceiling_origins;
 pub(crate) mod changes;
 pub(crate) mod group_access;
 pub(crate) mod map;

@@ -126,6 +126,7 @@ pub(super) async fn invite(app: &App, client: &Client, args: Invite) -> Outcome<
         external_id: args.external_id,
         groups: args.groups,
         same_access_as: args.same_access_as,
+        leave_out: Vec::new(),
     };
     let response = client.post("/invitations", &body).await?;
     print_invitation(app, &response.parse()?, &response.body)

@@ -245,6 +245,9 @@ async fn create(app: &App, client: &Client, args: Create) -> Outcome<()> {
         login_name: args.login_name,
         external_id: args.external_id,
         password,
+        groups: Vec::new(),
+        same_access_as: None,
+        leave_out: Vec::new(),
     };
     let response = client.post("/users", &body).await?;
     app.report_change("User", "created", &USER, &response.body)?;

@@ -219,6 +219,9 @@ async fn create_users_and_groups(
             login_name: None,
             external_id: None,
             password: None,
+            groups: Vec::new(),
+            same_access_as: None,
+            leave_out: Vec::new(),
         };
         client.post("/users", &body).await?;
     }

@@ -44,6 +44,9 @@ async fn refused_jobs(company: &Company, directory: &Provider<'_>, users: [&str;
     let [helper, leaver] = users;
     let help_desk = directory.group("Help desk", &[]).await;
     api.grant("group:help-desk", &role_in(KEEPERS_PAGE), "global").await;
+    // The page on SCIM names these permissions of a help desk, which the provider needs too.
+    let to_ask_why = ["core.decision.read", "core.grant.read", "core.permission.read"];
+    api.grant("user:provisioning", &to_ask_why, "global").await;
     let refusal = change_members(directory, &help_desk, "add", helper).await;
     api.admin("POST", &format!("/users/{helper}/handover"), json!({"password": "a temporary password"}))
         .await

@@ -57,6 +57,7 @@ pub async fn eligibilities(request: &AuthenticatedRequest, all: &[Eligibility]) 
                 scope_path: scope_path(request, eligibility.scope),
                 rules: dto::EscalationRules { max_seconds, ..rules(policy, &eligibility.rules) },
                 ended_for: ended_for(eligibility).map(|user| names.user(user)),
+                origin: None,
             }
         })
         .collect()

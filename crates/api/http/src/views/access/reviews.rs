@@ -7,7 +7,10 @@ use charter_commands::access_reviews::Assignment;
 use charter_events::{AccessReviewId, CorePermission, Event, Scope, Subject, UserId};
 use charter_http_core::{budget::run_part, request_context::AuthenticatedRequest};
 use charter_policy::{AccessSource, ContentView, GrantView, RemainingAccess};
-use std::{cmp::Reverse, collections::BTreeMap};
+use std::{
+    cmp::Reverse,
+    collections::{BTreeMap, BTreeSet},
+};
 
 const WARNINGS_MAX: usize = 10;
 
@@ -59,45 +62,71 @@ pub async fn warnings(after: &AuthenticatedRequest, review: AccessReviewId, revo
     let warn = |after: AuthenticatedRequest| {
         let revoked = revoked.to_vec();
         async move {
-            let mut warnings = Vec::new();
+            let mut all = Vec::new();
             for number in revoked {
-                warnings.extend(warning(&after, review, number).await);
+                all.extend(remainder(&after, review, number).await);
             }
-            warnings
+            all
         }
     };
-    let Ok(mut all) = run_part(after, warn).await else {
+    let Ok(all) = run_part(after, warn).await else {
         return vec!["it takes too much work to check whether the revoked access remains".to_owned()];
     };
+    let mut sentences = Vec::new();
     if all.len() > WARNINGS_MAX {
-        all.insert(
-            0,
-            format!("the access of {} items remains; these are the first {WARNINGS_MAX}", all.len()),
-        );
-        all.truncate(1 + WARNINGS_MAX);
+        sentences
+            .push(format!("the access of {} items remains; these are the first {WARNINGS_MAX}", all.len()));
     }
-    all
+    let mut by_source: BTreeMap<Option<&str>, Vec<&Remainder>> = BTreeMap::new();
+    for remainder in all.iter().take(WARNINGS_MAX) {
+        by_source.entry(remainder.through.as_deref()).or_default().push(remainder);
+    }
+    sentences.extend(by_source.into_iter().map(|(through, alike)| sentence(through, &alike)));
+    sentences
 }
 
-async fn warning(after: &AuthenticatedRequest, review: AccessReviewId, number: u32) -> Option<String> {
+/// A subject who still has some of a revoked item's access, or may have.
+struct Remainder {
+    who: String,
+    is_plural: bool,
+    /// What gives the access. It is absent if that is not known.
+    through: Option<String>,
+}
+
+/// Names in one sentence all who keep access in the same way.
+fn sentence(through: Option<&str>, alike: &[&Remainder]) -> String {
+    let names: BTreeSet<&str> = alike.iter().map(|it| it.who.as_str()).collect();
+    let keep = if names.len() > 1 || alike.iter().any(|it| it.is_plural) { "keep" } else { "keeps" };
+    let who = Vec::from_iter(names).join(", ");
+    match through {
+        Some(through) => format!("{who} {keep} some of this access, through {through}"),
+        None => format!("it is not known whether {who} {keep} this access in another way"),
+    }
+}
+
+async fn remainder(after: &AuthenticatedRequest, review: AccessReviewId, number: u32) -> Option<Remainder> {
     let review = after.policy.access_review(review)?;
     let access = &review.item(number)?.access;
     let remaining =
         describe(after, access.subject(), &after.policy.remaining_access(review, access, after.now)?);
     let holder = match access.subject() {
-        Subject::User(user) => UserNames::of(after, [user]).await.user(user).username,
+        Subject::User(user) => {
+            let named = UserNames::of(after, [user]).await.user(user);
+            named.display_name.or(named.username)
+        }
         Subject::Group(group) => after.policy.group(group).map(|group| group.name.to_string()),
     };
-    let holder = holder.unwrap_or_else(|| "its subject".to_owned());
-    Some(if remaining.known {
-        let who_keeps = match remaining.members {
-            None | Some(0) => format!("{holder} keeps"),
-            Some(1) => format!("1 member of {holder} keeps"),
-            Some(count) => format!("{count} members of {holder} keep"),
-        };
-        format!("item {number}: {who_keeps} some of this access, through {}", remaining.through.join("; "))
-    } else {
-        format!("item {number}: it is not known whether {holder} keeps this access in another way")
+    let holder = holder.unwrap_or_else(|| "an erased user".to_owned());
+    let members = remaining.members.filter(|_| remaining.known).unwrap_or(0);
+    let who = match members {
+        0 => holder,
+        1 => format!("1 member of {holder}"),
+        count => format!("{count} members of {holder}"),
+    };
+    Some(Remainder {
+        who,
+        is_plural: members > 1,
+        through: remaining.known.then(|| remaining.through.join("; ")),
     })
 }
 

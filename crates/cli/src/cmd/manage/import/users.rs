@@ -108,6 +108,9 @@ impl Change<'_> {
             login_name: line.login_name.clone(),
             external_id: line.external_id.clone(),
             password: None,
+            groups: Vec::new(),
+            same_access_as: None,
+            leave_out: Vec::new(),
         };
         self.accept(context.client.post("/users", &body).await)?;
         if line.status == Some(UserStatus::Suspended) && !context.dry_run() {
