@@ -90,7 +90,8 @@ roles:
   - slug: help-desk
     name: Help desk
     scope: global
-    permissions: [core.user.read, core.user.create, core.user.edit, core.user.recover, core.user.suspend]
+    permissions: [core.user.read, core.user.create, core.user.edit, core.user.recover, core.user.suspend,
+                  core.decision.read, core.grant.read, core.group.read, core.permission.read]
 
 # Each region has each environment, and each of those has each of the folders, such as `eu-staging-lobbies`.
 regions:

@@ -3,11 +3,13 @@
 //! [`Company::new`] returns it as data, and [`Company::plan`] as the requests that create it. The server hands those to
 //! `charter demo --company` and to the dashboard, which send them as any client does. So every guard applies.
 
+mod application;
 mod company;
 mod description;
 mod past;
 mod plan;
 
+pub use application::Application;
 pub use company::{Company, Group, Object};
 pub use description::{Grant, Person, Status};
 pub use past::{PAST_DAYS, PastStep};

@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 /// How many days ago the company began to use Charter. Findings look back 30 days.
 pub const PAST_DAYS: u8 = 42;
 
-/// A `POST` request of a person.
+/// A `POST` request of a person, or of the game panel.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct PastStep {
@@ -17,8 +17,8 @@ pub struct PastStep {
     pub at: String,
     /// Their username.
     pub by: String,
-    /// The reason for the history.
-    pub reason: String,
+    /// The reason for the history. A check has none.
+    pub reason: Option<String>,
     /// The path below `/api/v1`. In the path and the body, `{id}` stands for the last id that a response had.
     pub path: String,
     /// The body, if the route has one.

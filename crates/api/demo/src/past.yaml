@@ -1,4 +1,4 @@
-# What the company's people did, the earliest first. `{id}` stands for the last id that a response had.
+# What the company's people and its game panel did, the earliest first. `{id}` stands for the last id that a response had.
 # In the last 30 days, access to Europe's player data begins and ends in many different ways.
 - {days_ago: 41, at: 9h15m, by: ada, reason: Each region runs its own staging, path: /grants/batch,
    body: {transfers: [{object: "folder:eu-staging", owner: mia.novak}, {object: "folder:na-staging", owner: dev.patel},
@@ -22,6 +22,16 @@
 - {days_ago: 26, at: 3h14m, by: olga.petrova, reason: Archive 02 has run out of disk space, path: /escalations,
    body: {role: game-operator, scope: "folder:eu-production-player-data", break_glass: true, seconds: 1800,
           reason: Archive 02 has run out of disk space}}
+- {days_ago: 26, at: 3h15m, by: game-panel, path: /check,
+   body: {user: olga.petrova, permission: minecraft.console.read, object: "server:eu-production-player-data-2"}}
+- {days_ago: 26, at: 3h17m, by: game-panel, path: /check,
+   body: {user: olga.petrova, permission: minecraft.server.stop, object: "server:eu-production-player-data-2"}}
+- {days_ago: 26, at: 3h22m, by: game-panel, path: /check,
+   body: {user: olga.petrova, permission: minecraft.server.start, object: "server:eu-production-player-data-2"}}
+- {days_ago: 26, at: 3h24m, by: game-panel, path: /check,
+   body: {user: olga.petrova, permission: minecraft.console.read, object: "server:eu-production-player-data-2"}}
+- {days_ago: 26, at: 3h33m, by: game-panel, path: /check,
+   body: {user: olga.petrova, permission: minecraft.world.download, object: "world:eu-production-player-data-7"}}
 - {days_ago: 25, at: 9h20m, by: ada, reason: Moves to the playtesters, path: /groups/data-protection/members,
    body: {remove: [yuki.tanaka]}}
 - {days_ago: 25, at: 16h, by: ada, reason: The yearly audit, path: /access-reviews,
@@ -64,6 +74,8 @@
 - {days_ago: 5, at: 2h31m, by: olga.petrova, reason: The nightly backup hangs on Archive 01, path: /escalations,
    body: {role: game-operator, scope: "folder:eu-production-player-data", break_glass: true, seconds: 1800,
           reason: The nightly backup hangs on Archive 01}}
+- {days_ago: 5, at: 2h33m, by: game-panel, path: /check,
+   body: {user: olga.petrova, permission: minecraft.server.restart, object: "server:eu-production-player-data-1"}}
 - {days_ago: 5, at: 15h, by: ada, reason: After the repair, path: /access-reviews,
    body: {name: Archive 03, scope: "server:eu-production-player-data-3"}}
 - {days_ago: 5, at: 15h30m, by: ada, reason: The repair is done, path: "/access-reviews/{id}/answers",
@@ -81,6 +93,8 @@
 - {days_ago: 3, at: 4h50m, by: omar.haddad, reason: Archive 05 does not start after the update, path: /escalations,
    body: {role: game-operator, scope: "folder:eu-production-player-data", break_glass: true, seconds: 1800,
           reason: Archive 05 does not start after the update}}
+- {days_ago: 3, at: 4h52m, by: game-panel, path: /check,
+   body: {user: omar.haddad, permission: minecraft.server.start, object: "server:eu-production-player-data-5"}}
 - {days_ago: 2, at: 9h, by: ada, reason: The quarterly review, path: /access-reviews,
    body: {name: Staging in Europe, scope: "folder:eu-staging", without_memberships: true, reviewers: [mia.novak]}}
 - {days_ago: 1, at: 12h25m, by: carl.jensen, reason: It hangs after the load test, path: /access-requests,

@@ -10,7 +10,7 @@ use crate::{
     output::text_of,
 };
 use charter_api_types::{DemoSignIn, Secret, SessionStarted, TokenIssued};
-use charter_demo::{Company, PAST_DAYS, PastStep};
+use charter_demo::{Application, Company, PAST_DAYS, PastStep};
 use charter_events::CorePermission;
 use charter_input::parse_duration;
 use charter_server::{DemoServer, Options, Reporter, shutdown_signal};
@@ -20,6 +20,7 @@ use std::sync::Arc;
 use uuid::Uuid;
 
 const ADMINISTRATOR: &str = "ada";
+const GAME_PANEL: &str = "game-panel";
 
 /// Runs until SIGINT or SIGTERM, and then deletes the data.
 pub(super) async fn run(app: &App, options: Options, reporter: Arc<dyn Reporter>) -> Outcome<()> {
@@ -48,36 +49,80 @@ async fn fill_and_serve(app: &App, server: &DemoServer) -> Outcome<()> {
         .await?;
     let company = Company::new().context("read the company")?;
     send_stages(app, &administrator, company.plan(now()).stages).await?;
-    live_through_past(server, &company, &game_panel(&administrator).await?).await?;
+    let programs =
+        Programs { panel: game_panel(&administrator).await?, docs: application(&administrator).await? };
+    live_through_past(server, &company, &programs).await?;
     for escalation in &company.escalations {
         as_person(server, &escalation.user, None).await?.post("/escalations", &escalation.request).await?;
     }
     app.out
         .note("The company is ready, with six weeks of history. It is deleted when you stop this command.");
+    app.out.note(&command_line_hint(server).await?);
     app.out.note("Open this address, and choose a person:");
     app.out.line(&format!("{url}/"))?;
     std::future::pending().await
 }
 
+/// The token is no secret, because the demo lets everyone on this machine sign in as any of its people.
+async fn command_line_hint(server: &DemoServer) -> Outcome<String> {
+    let administrator = as_person(server, ADMINISTRATOR, None).await?;
+    let token: TokenIssued =
+        administrator.post("/user/me/tokens", &json!({"name": "Command line"})).await?.parse()?;
+    Ok(format!(
+        "To use the command line as Ada, run this in another terminal:\n  \
+         export CHARTER_SERVER={} CHARTER_TOKEN={}\n  \
+         charter why carl.jensen minecraft.server.stop server:eu-staging-lobbies-1\n  \
+         charter who docs.doc.read doc:blockworks-budget",
+        server.banner().url(),
+        token.secret.expose()
+    ))
+}
+
+/// The programs that send the company's checks.
+struct Programs {
+    panel: Client,
+    docs: Client,
+}
+
+/// Creates the application, which then creates its customers.
+async fn application(administrator: &Client) -> Outcome<Client> {
+    let catalog = Application::catalog().context("read the application's catalog")?;
+    let new = json!({"name": Application::NAME, "folder": Application::NAME, "catalog": catalog});
+    let created = administrator.post("/integrations", &new).await?;
+    let secret = created.body.get("secret").map(|secret| Secret::new(text_of(secret)));
+    let application = Client::new(administrator.server().to_owned(), secret, None)?;
+    for changes in Application::changes() {
+        application.post("/changes", &changes).await?;
+    }
+    Ok(application)
+}
+
 /// Creates the service that sends the company's checks.
 async fn game_panel(administrator: &Client) -> Outcome<Client> {
-    let service = json!({"username": "game-panel", "display_name": "Game panel", "kind": "service"});
+    let service = json!({"username": GAME_PANEL, "display_name": "Game panel", "kind": "service"});
     administrator.post("/users", &service).await?;
     let permissions = [CorePermission::DecisionRead.as_str()];
-    let grant = json!({"subject": "user:game-panel", "permissions": permissions, "scope": "global"});
-    administrator.post("/grants", &grant).await?;
+    // A platform-wide grant does not reach the player data, whose inheritance is off.
+    for scope in ["global", "folder:eu-production-player-data"] {
+        let grant = json!({"subject": "user:game-panel", "permissions": permissions, "scope": scope});
+        administrator.post("/grants", &grant).await?;
+    }
     let token: TokenIssued =
         administrator.post("/users/game-panel/tokens", &json!({"name": "Production"})).await?.parse()?;
     Client::new(administrator.server().to_owned(), Some(token.secret), None)
 }
 
-async fn live_through_past(server: &DemoServer, company: &Company, panel: &Client) -> Outcome<()> {
+async fn live_through_past(server: &DemoServer, company: &Company, programs: &Programs) -> Outcome<()> {
     let steps = Company::past().context("read the past of the company")?;
     let mut last_id = String::new();
     for days_ago in (0..PAST_DAYS).rev() {
         for step in steps.iter().filter(|step| step.days_ago == days_ago) {
             server.advance_to(days_ago, parse_duration(&step.at)).await?;
-            let person = as_person(server, &step.by, Some(step.reason.clone())).await?;
+            if step.by == GAME_PANEL {
+                programs.panel.post_query(&step.path, &[], &step.body).await?;
+                continue;
+            }
+            let person = as_person(server, &step.by, step.reason.clone()).await?;
             let path = step.path.replace("{id}", &last_id);
             let body = body_of(step, &person, &last_id).await?;
             let sent = person.send_or_preview(Method::POST, &path, None, body).await;
@@ -87,7 +132,10 @@ async fn live_through_past(server: &DemoServer, company: &Company, panel: &Clien
         }
         server.advance_to(days_ago, None).await?;
         for check in company.checks(days_ago) {
-            panel.post_query("/check", &[], &check).await?;
+            programs.panel.post_query("/check", &[], &check).await?;
+        }
+        for check in Application::checks(days_ago) {
+            programs.docs.post_query("/check", &[], &check).await?;
         }
     }
     Ok(())
