@@ -8,7 +8,7 @@ import type { CharterObject } from "../api/types";
 import { Field, Fields, useForm, type Values } from "../components/form";
 import { t } from "../i18n/texts";
 import { useMoment } from "../shell/address";
-import { Consequences, hasConsequences, previewQuery, SavedNumbers, usePreview } from "./Consequences";
+import { Consequences, hasConsequences, previewQuery, usePreview } from "./Consequences";
 import { closeDialog, Dialog, type Secret, ShownOnce } from "./Dialog";
 import { dialog, notice } from "./feedback";
 import { useOverruling } from "./Overruling";
@@ -17,7 +17,7 @@ import { errorOf, useSave } from "./save";
 export interface ChangeProps<Response, Required extends string> {
   title: string;
   /** The text of the button that saves. */
-  submit: string;
+  submit: string | ((values: Values) => string);
   /** The notice afterwards. */
   done: string | ((response: Response) => string);
   /** What the notice names; by default the title, unless `done` is a function, whose sentence names it. */
@@ -97,7 +97,7 @@ export function ChangeDialog<Response, Required extends string = never>(props: C
     notice.set({
       ...(typeof props.done === "string"
         ? { message: props.done, subject: props.subject ?? title }
-        : { message: props.done(receipt.response), subject: props.subject }),
+        : { message: props.done(receipt.response), subject: props.subject, isWhole: !props.subject }),
       receipt,
       inverse: props.inverse?.(receipt.response),
     });
@@ -121,7 +121,7 @@ export function ChangeDialog<Response, Required extends string = never>(props: C
       title={title}
       isAlert={confirmName !== undefined}
       isLocked={secret !== undefined || save.isPending}
-      isWide={props.isWide}
+      isWide={props.isWide ?? preview === "live"}
     >
       {secret ? (
         <ShownOnce {...secret} />
@@ -140,10 +140,10 @@ export function ChangeDialog<Response, Required extends string = never>(props: C
           {props.about && <div className="intro">{props.about}</div>}
           <Fields form={form} error={error}>
             {typeof props.fields === "function" ? props.fields(form.values) : props.fields}
-            {preview !== "none" && <Consequences {...previewed} object={props.object} />}
             {!props.withoutReason && (
               <Field name="log_reason" label={t("Reason, kept in the history")} maxLength={250} />
             )}
+            {preview !== "none" && <Consequences {...previewed} object={props.object} />}
             {overruling.box}
             {confirmName && (
               <Field
@@ -156,8 +156,7 @@ export function ChangeDialog<Response, Required extends string = never>(props: C
           {partly && !save.isError && <p className="intro">{partly.about}</p>}
           <p className="actions">
             <button className="btn btn--main" disabled={isFilled && !isReady} aria-busy={save.isPending}>
-              {partly?.submit ?? props.submit}
-              <SavedNumbers result={previewed.result} />
+              {partly?.submit ?? (typeof props.submit === "string" ? props.submit : props.submit(form.values))}
             </button>
             <button className="btn" type="button" data-cancel onClick={closeDialog}>
               {t("Cancel")}

@@ -1,6 +1,7 @@
 // Who gains and who loses what by a change, as the server previews it.
 
 import { useQuery } from "@tanstack/react-query";
+import type { ReactNode } from "react";
 import { isContainer } from "../api/containers";
 import { queryOf } from "../api/queries";
 import { type ApiRequest, preview } from "../api/requests";
@@ -12,9 +13,9 @@ import { fullTime } from "../i18n/format";
 import { t } from "../i18n/texts";
 import { PreviewMap } from "../screens/map/PreviewMap";
 import { OverruledNote } from "./Overruling";
+import { PreviewTable } from "./PreviewTable";
 import { RefusedRequests } from "./RefusedRequests";
-import { SummaryLines } from "./Summary";
-import { isEmpty, numbers } from "./summaryWords";
+import { isEmpty } from "./summaryWords";
 import { UnservedNote } from "./Unserved";
 
 type Preview = Schema<"PreviewWithUnserved">;
@@ -43,12 +44,6 @@ export function hasConsequences({ summary, warnings = [] }: Preview): boolean {
   return !summary || !isEmpty(summary) || warnings.length > 0;
 }
 
-/** The numbers for the button that saves. A screen reader has heard them from the preview. */
-export function SavedNumbers({ result }: { result?: Preview }) {
-  const text = result?.summary && numbers(result.summary);
-  return text ? <span aria-hidden="true">({text})</span> : null;
-}
-
 /** Says when the new grants begin and end, for a change without lines that would. */
 function timesOfGrants({ events, summary }: Preview): string[] {
   const issued = summary?.line_count ? [] : events.filter((event) => event.type === "grant.issued");
@@ -62,20 +57,23 @@ function timesOfGrants({ events, summary }: Preview): string[] {
   return [...new Set(texts)];
 }
 
+const CANCELLATIONS = ["escalation.cancelled", "access_request.lapsed"];
+const cancelledRequests = ({ events }: Preview) => events.filter((event) => CANCELLATIONS.includes(event.type)).length;
+
 export function Consequences(props: {
   request?: ApiRequest;
   result?: Preview;
   isChecking: boolean;
   object?: CharterObject;
-  /** Whether the change approves a request. Its page names an overruled deny itself, and no one is expected to lose. */
+  /** Whether the change approves a request. Its page names an overruled deny itself. */
   isApproval?: boolean;
+  /** A heading of the dialog's own, and a table that replaces the usual one if it is given. */
+  title?: string;
+  children?: ReactNode;
 }) {
   const { request, result, isChecking, object, isApproval } = props;
   const { describe } = usePermissions(object);
   const refused = result?.summary?.refused_requests;
-  const lastWeek = refused && <RefusedRequests refused={refused} describe={describe} />;
-  // Refused requests are a warning. That there are none must not push who gains out of sight.
-  const refusesRequests = !!refused?.requests;
   const overruled = result?.summary?.overruled;
   const unserved = result?.unserved ?? [];
   const shownAsNotes = [overruled, ...unserved].map((it) => it?.warning);
@@ -92,22 +90,32 @@ export function Consequences(props: {
           <strong className="marked">{asSentence(warning)}</strong>
         </p>
       ))}
-      {refusesRequests && lastWeek}
       {result?.others_hidden && <p>{t("You may not see the members of groups.")}</p>}
-      {result?.summary && (
-        <SummaryLines
+      {!!props.children && <h3>{props.title}</h3>}
+      {props.children}
+      {!props.children && result?.summary && (
+        <PreviewTable
           key={JSON.stringify(request)}
           summary={result.summary}
           request={request && ((page) => preview(request, page))}
           describe={describe}
-          expectsNoLoss={isApproval}
+          eligibilities={result.eligibilities?.items.map((it) => it.eligibility)}
         />
       )}
-      {request && !!result?.summary?.line_count && (!object || isContainer(object)) && (
+      {result && cancelledRequests(result) > 0 && (
+        <p className="preview-end">
+          {t("{count} open request is cancelled.|{count} open requests are cancelled.", {
+            count: cancelledRequests(result),
+          })}
+        </p>
+      )}
+      {refused && (refused.requests > 0 || !!result.summary?.losing) && (
+        <RefusedRequests refused={refused} describe={describe} />
+      )}
+      {request && !props.children && !!result?.summary?.line_count && (!object || isContainer(object)) && (
         <PreviewMap request={request} describe={describe} />
       )}
       {result && timesOfGrants(result).map((text) => <p key={text}>{text}</p>)}
-      {!refusesRequests && !!result?.summary?.losing && lastWeek}
     </div>
   );
 }

@@ -9,7 +9,7 @@ import { useSaveKey } from "../components/hooks";
 import { ErrorText, Note } from "../components/states";
 import { rich, t } from "../i18n/texts";
 import { leaveGuard, split } from "../shell/history";
-import { Consequences, SavedNumbers, usePreview } from "./Consequences";
+import { Consequences, usePreview } from "./Consequences";
 import { closeDialog, Dialog } from "./Dialog";
 import { dialog, notice } from "./feedback";
 import { useOverruling } from "./Overruling";
@@ -109,7 +109,6 @@ export function Dock<Response>(props: DockProps<Response>) {
           <p className="actions">
             <button className="btn btn--main" disabled={!isReady}>
               {t("Save {count} change|Save {count} changes", { count })}
-              <SavedNumbers result={previewed.result} />
             </button>
             <button className="btn btn--bare" type="button" onClick={onDiscard}>
               {t("Discard")}

@@ -63,7 +63,7 @@ function useEndOnLeaving() {
   }, [path, firstPath]);
 }
 
-function LastChange({ message, subject, receipt, inverse }: Notice) {
+function LastChange({ message, subject, isWhole, receipt, inverse }: Notice) {
   useEndOnLeaving();
   const query = { to: String(receipt.version), limit: COMMANDS_READ };
   const entries = useRead(useCaller().can("core.audit.read") && get("/audit/commands", { query }));
@@ -87,7 +87,8 @@ function LastChange({ message, subject, receipt, inverse }: Notice) {
     <div className="note">
       <Icon name={warnings.length > 0 ? "warn" : "ok"} />
       <p>
-        <strong>{message}</strong> {own ? <Summary command={own} /> : subject && !entries.isLoading && `(${subject})`}{" "}
+        <strong>{message}</strong>{" "}
+        {!isWhole && (own ? <Summary command={own} /> : subject && !entries.isLoading && `(${subject})`)}{" "}
         {warnings.join(" ")}
       </p>
       {undo && undoable.isSuccess && <Undo request={undo} about={isOwn ? <Command entry={own.main} /> : message} />}

@@ -70,12 +70,6 @@ export function RefusedRequests({ refused, describe }: Props) {
         <Numbers {...refused} />
       </p>
       <Questions refused={refused} describe={describe} />
-      {!hasGaps && (
-        <details>
-          <summary>{t("What is not recorded")}</summary>
-          <Coverage coverage={refused.coverage} />
-        </details>
-      )}
     </div>
   );
 }

@@ -1,4 +1,4 @@
-// Who gains and who loses: what is not known, then the numbers, then the lines.
+// What the preview and the history share: the limits of a summary, its further lines, and the whole of a line.
 
 import { useState } from "react";
 import { useRead } from "../api/queries";
@@ -79,93 +79,10 @@ export function LineDetails({ line, index, request, describe }: LineProps) {
   );
 }
 
-function Lines({ title, isOf, empty, summary, ...shared }: Omit<LineProps, "line" | "index"> & SideProps) {
-  const numbered = summary.lines.map((line, index) => ({ line, index })).filter(({ line }) => isOf(line));
-  if (numbered.length === 0 && empty === undefined) return null;
-  return (
-    <div role="group" aria-label={title}>
-      <h3>{title}</h3>
-      {numbered.length === 0 && <p className="quiet">{empty}</p>}
-      {numbered.map(({ line, index }) => (
-        <div className="who" key={index}>
-          <strong>{words.who(line)}</strong>
-          <p>{words.what(line, shared.describe)}</p>
-          <p className="small">{words.where(line)}</p>
-          {words.when(line) && <p>{words.when(line)}</p>}
-          {words.hasExceptions(line) && <p className="small">{words.exceptions(line, shared.describe)}</p>}
-          <LineDetails line={line} index={index} {...shared} />
-        </div>
-      ))}
-    </div>
-  );
-}
-
-interface SideProps {
-  title: string;
-  isOf: (line: Line) => boolean;
-  /** What it says without lines. Without this, it is left out then. */
-  empty?: string;
-  summary: Summary;
-}
-
 export function Limits({ summary }: { summary: Summary }) {
   return words.limits(summary).map((text) => (
     <p key={text}>
       <strong>{text}</strong>
     </p>
   ));
-}
-
-interface SummaryProps {
-  summary: Summary;
-  request?: PageRequest;
-  describe: Describe;
-  /** Whether the side of the losses is left out if it is certain that no one loses. */
-  expectsNoLoss?: boolean;
-}
-
-/** The content of an element of the class `consequences`. */
-export function SummaryLines(props: SummaryProps) {
-  const { summary, button } = useMoreLines(props.summary, props.request);
-  const shared = { summary, request: props.request, describe: props.describe };
-  const headline = words.headline(summary);
-  const hasAccessLines = headline !== "" || summary.lines.some((line) => line.kind === "access_once_accepted");
-  const without = (count: number) => {
-    if (count > 0)
-      return t("{count} user, in lines that are not shown|{count} users, in lines that are not shown", { count });
-    return summary.exact ? t("No one") : t("Not known");
-  };
-  const omitsLosses = props.expectsNoLoss && summary.exact && summary.losing === 0;
-  const withoutLosses = omitsLosses ? undefined : without(summary.losing);
-  const isOf = (isEligibility: boolean, change: Line["change"]) => (line: Line) =>
-    (line.kind === "eligibility") === isEligibility && line.change === change;
-  return (
-    <>
-      <Limits summary={summary} />
-      {headline && (
-        <p>
-          <strong>{headline}</strong>{" "}
-          {summary.caller_loses && <strong className="marked">{t("You lose access yourself.")}</strong>}
-        </p>
-      )}
-      {words.isEmpty(summary) && <p>{t("No one gains or loses access.")}</p>}
-      {hasAccessLines && (
-        <>
-          <Lines title={t("Who loses")} isOf={isOf(false, "lost")} empty={withoutLosses} {...shared} />
-          <Lines title={t("Who gains")} isOf={isOf(false, "gained")} empty={without(summary.gaining)} {...shared} />
-        </>
-      )}
-      <Lines title={t("Who may no longer ask")} isOf={isOf(true, "lost")} {...shared} />
-      <Lines title={t("Who may ask from now on")} isOf={isOf(true, "gained")} {...shared} />
-      {button}
-      {summary.approvals?.map((it, index) => (
-        <p key={index}>{words.approval(it)}</p>
-      ))}
-      {!!summary.more_approvals && (
-        <p>
-          {t("{count} more line is not shown.|{count} more lines are not shown.", { count: summary.more_approvals })}
-        </p>
-      )}
-    </>
-  );
 }

@@ -10,6 +10,8 @@ export interface Notice {
   message: string;
   /** What the change was about, for callers who may not read it in the history. */
   subject?: string;
+  /** Whether the message says all, so that the sentence of the history would only repeat it. */
+  isWhole?: boolean;
   receipt: Receipt<unknown>;
   /** The change that leads back, for callers who may not use the log's undo. */
   inverse?: ApiRequest;

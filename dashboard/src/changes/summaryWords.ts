@@ -8,7 +8,6 @@ import { t, type Text } from "../i18n/texts";
 
 export type Summary = Schema<"AccessSummary">;
 export type Line = Schema<"SummaryLine">;
-type Approval = Schema<"SummaryApproval">;
 type Describe = (key: string) => string;
 
 /** How many items of a list a line names at first. */
@@ -96,19 +95,29 @@ function place({ scope, object_count: count }: Schema<"SummaryPlace">, extent: L
   return t("{place} and the object in it|{place} and the {count} objects in it", { place, count });
 }
 
+/** Names a place of the preview, where a folder stands for all that is in it. */
+export function shortPlace(it: Schema<"SummaryPlace">, extent: Line["extent"]): string {
+  const isWhole = Object.values(extent).every(Boolean) && it.scope.kind === "object";
+  return isWhole ? scopeName(it.scope) : place(it, extent);
+}
+
 export function where({ places, place_count, extent }: Line, max = NAMES_SHOWN): string {
   const names = places.map((it) => place(it, extent));
   return few(names, place_count, max, "; ");
 }
 
-export function when({ from, until, kind, invited, once_accepted }: Line): string {
+export function times({ from, until, invited }: Line): string {
   const parts = [
-    once_accepted || kind === "access_once_accepted" ? t("Once they accept their invitation.") : [],
     from ? t("From {time}.", { time: fullTime(from) }) : [],
     until ? t("Until {time}.", { time: fullTime(until) }) : [],
     invited ? t("Also {names}, once they accept their invitation.", { names: users(invited, NAMES_SHOWN) }) : [],
   ];
   return parts.flat().join(" ");
+}
+
+export function when(line: Line): string {
+  const isOnceAccepted = line.once_accepted ?? line.kind === "access_once_accepted";
+  return `${isOnceAccepted ? t("Once they accept their invitation.") : ""} ${times(line)}`.trim();
 }
 
 /** Places where the users end up as in the rest of the line are no exceptions for a reader. */
@@ -117,17 +126,22 @@ const exceptionCount = (line: Line) =>
 
 /** A user whose account ends keeps nothing. Places where they had no access would read as kept, so none is named. */
 export function hasExceptions(line: Line): boolean {
-  const endsAccounts = line.change === "lost" && line.causes.length > 0 && line.causes.every(isOfAccount);
-  return !endsAccounts && exceptionCount(line) > 0;
+  return !endsAccounts(line) && exceptionCount(line) > 0;
 }
 
-const isOfAccount = ({ kind }: Line["causes"][number]) => kind === "account";
+export function endsAccounts({ change, causes }: Line): boolean {
+  return change === "lost" && causes.length > 0 && causes.every(({ kind }) => kind === "account");
+}
 
 export function exceptions(line: Line, describe: Describe, max = 3): string {
   const text = ({ scope, users: some, permissions }: Schema<"SummaryException">) => {
     const limitedTo = [some ? users(some, max) : [], permissions ? few(permissions.map(describe), undefined, max) : []];
     const details = limitedTo.flat().join(": ");
-    return details ? `${scopeName(scope)} (${details})` : scopeName(scope);
+    // An exception inside the line's only place drops that part of its path.
+    const [only, other] = line.places;
+    const around = only && !other ? `${scopeName(only.scope)} / ` : "";
+    const name = scopeName(scope).startsWith(around) ? scopeName(scope).slice(around.length) : scopeName(scope);
+    return details ? `${name} (${details})` : name;
   };
   const all = line.places.flatMap((it) => it.exceptions);
   const texts = all.filter((it) => !it.holds_anyway).map(text);
@@ -161,22 +175,6 @@ export function causes(line: Line, describe: Describe, max = 3): string {
 export function isEmpty(summary: Summary): boolean {
   const { exact, complete, gaining, losing, line_count, hidden_lines, approvals = [] } = summary;
   return exact && complete && gaining + losing + line_count + hidden_lines + approvals.length === 0;
-}
-
-export function approval({ change, users: all, eligibilities, eligibility_count, once_accepted }: Approval): string {
-  const named = eligibilities.map((it) =>
-    t("{role} on {scope}", {
-      role: it.role_display_name ?? it.role,
-      scope: it.scope === "global" ? t("the platform") : (it.scope_display_name ?? it.scope),
-    }),
-  );
-  const requests = named.length > 0 ? few(named, eligibility_count, 4, "; ") : t("roles that you may not see");
-  const values = { names: users(all, NAMES_SHOWN), requests };
-  const sentence =
-    change === "gained"
-      ? t("{names} may approve requests for {requests}.", values)
-      : t("{names} may no longer approve requests for {requests}.", values);
-  return once_accepted ? `${sentence} ${t("Once they accept their invitation.")}` : sentence;
 }
 
 export function changeName({ kind, change }: Line): string {

@@ -5,7 +5,12 @@ import { t } from "../i18n/texts";
 import { type FieldProps, useField } from "./form";
 import { type Choice, Picker, type PickerProps } from "./Picker";
 
-export function PickerField({ useChoices, ...props }: FieldProps & Pick<PickerProps, "useChoices">) {
+interface Props extends FieldProps, Pick<PickerProps, "useChoices"> {
+  /** For a dialog that reads more about the choice. */
+  onChoose?: (id: string | undefined) => void;
+}
+
+export function PickerField({ useChoices, onChoose, ...props }: Props) {
   const { wrap, text, describedBy, set } = useField(props);
   const [choice, setChoice] = useState<Choice>();
   // A picker that leaves its form takes its value along.
@@ -14,6 +19,7 @@ export function PickerField({ useChoices, ...props }: FieldProps & Pick<PickerPr
   const choose = (chosen: Choice | undefined) => {
     setChoice(chosen);
     set(chosen?.id ?? "");
+    onChoose?.(chosen?.id);
   };
   return wrap(
     <Picker label={text} useChoices={useChoices} value={choice} onChange={choose} describedBy={describedBy} />,

@@ -4,7 +4,7 @@ import { isContainer } from "../api/containers";
 import { objectReference, pathOf } from "../api/references";
 import { useRead } from "../api/queries";
 import { get, post } from "../api/requests";
-import type { CharterObject, Permission } from "../api/types";
+import type { CharterObject, Permission, Schema } from "../api/types";
 import { t } from "../i18n/texts";
 import { useMoment } from "../shell/address";
 import { useCaller } from "../shell/caller";
@@ -44,11 +44,26 @@ function useKnownPermissions(object: CharterObject | undefined) {
   return { permissions, isLoading: query.isLoading };
 }
 
+/** The beginnings of the keys of each feature's permissions. */
+const KEYS_OF_FEATURES: Partial<Record<Schema<"OptionalFeature">, string>> = {
+  agents: "core.agent.",
+  deploys: "core.app.",
+  access_files: "core.acl.",
+  clusters: "core.escalation.report",
+};
+
+/** Returns whether a permission is worth offering, which it is not while its feature is unused. */
+export function useIsOffered(): (key: string) => boolean {
+  const unused = (useCaller().unused_features ?? []).flatMap((feature) => KEYS_OF_FEATURES[feature] ?? []);
+  return (key) => !unused.some((start) => key.startsWith(start));
+}
+
 /** Returns the permissions that mean something on an object, or all of them, and a function that describes one. */
 export function usePermissions(object?: CharterObject) {
   const catalog = useCatalog();
   const own = useKnownPermissions(object);
   const caller = useCaller();
+  const isOffered = useIsOffered();
   const applies = ({ object_types: types }: Permission) =>
     !object || types.includes(object.type) || types.includes("any") || (isContainer(object) && types.length > 0);
   const undescribed = (key: string) => ({ key, description: key, object_types: [], deprecated: false });
@@ -65,6 +80,8 @@ export function usePermissions(object?: CharterObject) {
   };
   return {
     permissions,
+    /** The permissions that a list to choose from has. */
+    choices: permissions.filter(({ key }) => isOffered(key)),
     describe,
     isLoading: catalog.query.isLoading || own.isLoading,
     isComplete: known !== undefined,

@@ -82,8 +82,13 @@ export function ScopeFilter({ objectsOnly, ...props }: FilterProps & { objectsOn
   );
 }
 
-export function PermissionFilter({ withWildcards, ...props }: FilterProps & { withWildcards?: boolean }) {
-  const { permissions, describe } = usePermissions(props.object);
+export function PermissionFilter({
+  withWildcards,
+  onlyOnObjects,
+  ...props
+}: FilterProps & { withWildcards?: boolean; onlyOnObjects?: boolean }) {
+  const { choices, describe } = usePermissions(props.object);
+  const permissions = choices.filter((it) => !onlyOnObjects || it.object_types.length > 0);
   const nameOf = (key: string) => (withWildcards && key.endsWith("*") ? wildcardName(key) : describe(key));
   const wildcards = withWildcards ? ["*", ...new Set(permissions.map(({ key }) => `${key.split(".")[0]}.*`))] : [];
   const ofWildcards = wildcards.map((id) => ({ id, name: nameOf(id), hint: id }));

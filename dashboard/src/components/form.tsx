@@ -102,13 +102,16 @@ export function Field({ name, label, hint, isNeeded, ...input }: FieldProps & Co
   );
 }
 
-export function TextField({ rows = 3, autoFocus, ...props }: FieldProps & { rows?: number; autoFocus?: boolean }) {
+type TextProps = FieldProps & Pick<ComponentProps<"textarea">, "rows" | "autoFocus" | "placeholder">;
+
+export function TextField({ rows = 3, autoFocus, placeholder, ...props }: TextProps) {
   const { wrap, control, value, set } = useField(props);
   return wrap(
     <textarea
       className="in"
       rows={rows}
       autoFocus={autoFocus}
+      placeholder={placeholder}
       {...control}
       value={value}
       onChange={(event) => set(event.target.value)}

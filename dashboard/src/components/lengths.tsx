@@ -3,6 +3,7 @@
 import { duration, fromLocalInput, fullTime } from "../i18n/format";
 import { t } from "../i18n/texts";
 import { Field, SelectField, type Values } from "./form";
+import { PillsField } from "./PillsField";
 
 const MINUTE = 60;
 const HOUR = 60 * MINUTE;
@@ -57,5 +58,19 @@ export function LengthFields({ values, start, longest, startsLater }: Props) {
       <SelectField name="length" label={t("For how long")} options={options} hint={hint} />
       {values.length === UNTIL && <Field name="until" type="datetime-local" label={t("Ends")} isNeeded />}
     </div>
+  );
+}
+
+/** The lengths of a share, which take one click. */
+export function LengthPills({ values, start }: Pick<Props, "values" | "start">) {
+  const lengths = [HOUR, DAY, 7 * DAY, 30 * DAY, 90 * DAY].map((it) => ({ id: String(it), name: duration(it) }));
+  const options = [{ id: NO_END, name: t("No end") }, ...lengths, { id: UNTIL, name: t("Until a time…") }];
+  const seconds = Number(values.length);
+  const hint = seconds > 0 && t("It ends on {time}.", { time: fullTime(start + seconds * 1_000) });
+  return (
+    <>
+      <PillsField name="length" label={t("For how long")} options={options} chosen={values.length} hint={hint} />
+      {values.length === UNTIL && <Field name="until" type="datetime-local" label={t("Ends")} isNeeded />}
+    </>
   );
 }

@@ -21,6 +21,7 @@ export function formatter(options: Intl.DateTimeFormatOptions) {
 export const fullTime = formatter(FULL);
 export const shortTime = formatter(SHORT);
 export const shortDate = formatter({ day: "numeric", month: "short" });
+export const longDate = formatter({ day: "numeric", month: "long" });
 export const exactTime = formatter({ ...SHORT, second: "2-digit" });
 export const clockTime = formatter(CLOCK);
 export const datedTime = formatter({ day: "numeric", month: "long", year: "numeric", ...CLOCK });

@@ -13,7 +13,7 @@ interface Entry {
 }
 
 function useEntryGroups(): Entry[][] {
-  const { canRead } = useCaller();
+  const { canRead, uses } = useCaller();
   const isNow = useMoment() === undefined;
   const seesDeploys = useSeesDeploys();
   const isAuditor = canRead("core.audit.read");
@@ -46,7 +46,7 @@ function useEntryGroups(): Entry[][] {
         name: t("System"),
         screens: {
           "/system": isNow && canRead("core.projection.read"),
-          "/system/agents": isNow && canRead("core.agent.read"),
+          "/system/agents": isNow && canRead("core.agent.read") && uses("agents"),
           "/system/deploys": seesDeploys,
         },
       },

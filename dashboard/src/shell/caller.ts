@@ -19,6 +19,8 @@ export function useCaller() {
     ...me,
     /** Whether the caller has a permission on an object, or platform-wide. */
     can,
+    /** Whether the installation has begun to use a feature. */
+    uses: (feature: Schema<"OptionalFeature">) => !me.unused_features?.includes(feature),
     /** Does the same for a permission to read. In the past, reading the log is enough. */
     canRead: (permission: string, object?: CharterObject) =>
       isPast ? isAuditor : can(permission, object) || (isAuditor && READS_OF_THE_LOG.test(permission)),

@@ -70,7 +70,7 @@ test("a deny never looks like access, and a set's grants are marked", async ({ s
   const ending = ada.section("Grants that end this week").getByRole("listitem").filter({ hasText: "Sam Okafor" });
   await expect(ending).toContainText(/^Denied Sam Okafor .* on Europe \/ Production/);
   await expect(ending).toContainText("The deny ends, and Sam Okafor may then: Read a server's console, on Europe");
-  await expect(ending).toContainText("Except: Europe / Production / Player data.");
+  await expect(ending).toContainText("Except: Player data.");
   // No other grant allows this, so its end gives nothing.
   const deny = { subject: "user:noah.berg", permissions: [RESTART], scope: "folder:eu", effect: "deny" };
   await site.api("POST", "/grants", { ...deny, expires_at: inSeconds(7_200) });
@@ -131,8 +131,10 @@ test("every user can ask why not, and what an owner shares can be seen", async (
   const own = "eu-staging-survival-1";
   await mia.open(`/objects/server/${own}/sharing`);
   await mia.pick("Add a person or group", "Noah Berg");
-  await mia.press("Add a grant");
-  await mia.press(/^Show choices/, mia.dialog);
+  await mia.press("Share");
+  await mia.pick("People or groups", "Noah Berg");
+  await mia.choose("Another role");
+  await mia.activate(mia.dialog.getByRole("button", { name: /^Show choices/ }).last());
   const roles = mia.page.getByRole("listbox").getByRole("option");
   await expect(roles.first()).toContainText(/a server/);
   await expect(roles.last()).toContainText(/^Viewer/);

@@ -31,23 +31,23 @@ test("objects of one name are told apart by their paths", async ({ company: ada 
 
   await ada.open("/groups/legal");
   await ada.press("Add a grant");
-  await ada.type("Scope", "Lobbies");
+  await ada.type("Where", "Lobbies");
   const lobbies = page.getByRole("option", { name: "Lobbies", exact: true });
   await expect(lobbies).toHaveCount(8);
   expect(new Set(await lobbies.allTextContents()).size).toBe(8);
   const gate = new EventEmitter();
   const opened = once(gate, "open");
   await page.route(/=south/, (route) => opened.then(() => route.fallback()));
-  await ada.type("Scope", "south staging lobbies");
+  await ada.type("Where", "south staging lobbies");
   await expect(page.getByRole("listbox")).toHaveAttribute("aria-busy", "true");
   gate.emit("open");
   await expect(lobbies).toHaveText([/folder in South America \/ Staging/]);
   await lobbies.click({ scroll: "none" });
   const path = "South America / Staging / Lobbies";
-  await expect(ada.dialog.getByRole("combobox", { name: "Scope" })).toHaveValue(path);
-  await ada.pick("Role", "Builder");
+  await expect(ada.dialog.getByRole("combobox", { name: "Where" })).toHaveValue(path);
+  await ada.choose("Builder");
   await ada.seesPreview({ gains: path });
-  await ada.confirm(/^Add the grant/);
+  await ada.confirm("Share");
   await ada.follow("History");
   await expect(ada.command(/Builder/)).toContainText(path);
 
@@ -93,7 +93,7 @@ test("the tree is sorted, keeps its indent and its search, and has no dead end",
   await ada.type("Find an object", "asia 東京");
   await expect(rows).toHaveText([/東京ロビー.*Asia Pacific \/ Production \/ Lobbies/]);
   await ada.selectInTree("東京ロビー");
-  await ada.follow("Advanced");
+  await ada.follow("Grants");
   await page.goBack();
   await expect(page.getByRole("searchbox", { name: "Find an object" })).toHaveValue("asia 東京");
 
@@ -135,13 +135,9 @@ test("long names break neither the sharing screen nor the phone", async ({ compa
 test("people are filtered, and several change their groups at once", async ({ site, company: ada }) => {
   const members = async (group: string) => (await site.api<{ members: number }>("GET", `/groups/${group}`)).members;
   await ada.open("/groups/everyone");
-  await expect(ada.main.getByRole("heading", { level: 2 })).toHaveText(["Grants", "297 members"]);
-  await expect(ada.main).toContainText("100 of 297");
+  await expect(ada.main.getByRole("heading", { level: 2 })).toHaveText(["What joining gives", "297 members"]);
   await ada.type("Find by name", "alex kim");
   await expect(ada.section("297 members").getByRole("row")).toHaveText([/Name/, /alex\.kim/, /alex\.kim/]);
-  await ada.type("Find by name", "");
-  await ada.select("Status", "Suspended");
-  await expect(ada.section("297 members").getByRole("row")).toHaveText([/Name/, /Victor Hale.*victor.hale.*Suspended/]);
   await ada.inspect("company-group");
 
   await ada.open("/people");
@@ -161,6 +157,7 @@ test("people are filtered, and several change their groups at once", async ({ si
   for (const name of ["Noah Berg", "Erin Walsh"]) await ada.pick("People", name, ada.dialog);
   await ada.inspect("company-add-members");
   await ada.confirm("Add");
+  await ada.open("/people?group=legal");
   for (const name of ["noah.berg", "erin.walsh", "ana.souza"]) await ada.tick(`Select ${name}`);
   await ada.press("Remove from the group");
   await ada.confirm("Remove");

@@ -19,7 +19,7 @@ test("an approver confirms that a yes overrules a deny, and the history says so"
   await ada.inspect("overruled-deny");
   await ada.overrule();
   await ada.press("Approve");
-  await expect(ada.notice).toContainText("approved");
+  await expect(ada.notice).toContainText("Carl Jensen has Stop a server.");
 
   expect(await site.allows("carl.jensen", STOP, LOBBY)).toBe(true);
   await ada.open("/history?q=overrules");
@@ -161,7 +161,6 @@ test("an owner learns where the deny lies that an approval would overrule", asyn
   await expect(mia.main).toContainText("This overrules a deny. The access is denied on Europe.");
   await expect(mia.main).toContainText("Ask an administrator, or the owner");
   await expect(mia.main.getByRole("list", { name: "Times" })).toContainText("Lapses if nothing happens");
-  await expect(mia.main.getByRole("group", { name: "Who gains" })).toBeVisible();
-  await expect(mia.main.getByRole("group", { name: "Who loses" })).toHaveCount(0);
+  await mia.seesPreview({ gains: /\+/ });
   await mia.inspect("owner-over-deny");
 });

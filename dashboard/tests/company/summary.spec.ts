@@ -11,21 +11,24 @@ async function countAllowed(site: Installation, permission: string, object: stri
 }
 
 test("a move, a changed role and a revocation name all who gain and lose", async ({ site, company: ada }) => {
-  const lines = ada.page.locator(".consequences .who");
+  const lines = ada.page.locator(".preview tr[data-change]:visible");
 
   await ada.open("/objects/folder/na-production/settings");
   await ada.press("Move");
   await ada.pick("Folder", "Europe");
-  await ada.seesPreview({ loses: /12 users: Moderators Americas.*Restart a server/, gains: /2\d\d users: Everyone/ });
-  await expect(ada.dialog).toContainText(/North America \/ Production and the \d+ objects in it/);
-  await expect(ada.dialog.getByRole("button", { name: "Move" })).toContainText(/\d+ lose, 2\d\d gain/);
+  await ada.seesPreview({
+    loses: /members of Moderators Americas.*Restart a server/,
+    gains: /2\d\d members of Everyone/,
+  });
+  await expect(ada.dialog).toContainText("North America / Production");
+  await expect(ada.dialog.getByRole("heading", { level: 3 })).toHaveText(/^\d+ people lose access, and 2\d\d gain/);
   expect(await lines.count()).toBeLessThanOrEqual(LINES_MAX);
   await ada.inspect("summary-move");
   await ada.confirm("Cancel");
 
   await ada.open("/groups/everyone");
   await ada.press(/^Revoke/);
-  await ada.seesPreview({ loses: /2\d\d users: Everyone except.*Game viewer.*Europe and the/ });
+  await ada.seesPreview({ loses: /2\d\d members of Everyone.*Game viewer.*Europe/ });
   expect(await lines.count()).toBeLessThanOrEqual(LINES_MAX);
   await ada.inspect("summary-revoke");
   await ada.confirm("Cancel");
@@ -37,11 +40,11 @@ test("a move, a changed role and a revocation name all who gain and lose", async
   await ada.tick("See a world");
   await ada.seesPreview({ loses: /Everyone.*See a world/, gains: /Everyone.*Stop a server/ });
   expect(await lines.count()).toBeLessThanOrEqual(LINES_MAX);
-  const gains = await ada.page.getByRole("group", { name: "Who gains" }).locator(".who strong").first().innerText();
+  const gains = await ada.page.locator(".preview tbody:has([data-change=gained]) th").first().innerText();
   await ada.inspect("summary-role");
   await ada.press("Save 2 changes");
   await expect(ada.notice).toContainText("2 changes saved.");
-  expect(gains).toMatch(new RegExp(`^${(await mayStop()) - before} users: Everyone`));
+  expect(gains).toMatch(new RegExp(`^${(await mayStop()) - before} members of Everyone`));
 });
 
 test("an ordinary day is compared and exported, and warnings come before saving", async ({ site, company: ada }) => {
@@ -69,16 +72,16 @@ test("an ordinary day is compared and exported, and warnings come before saving"
   await ada.open("/groups/operations");
   await ada.press("Add members");
   await ada.pick("People", "Priya Raman", ada.dialog);
-  await ada.seesPreview({ gains: /Priya Raman.*Game operator.*Once they accept their invitation/ });
+  await ada.seesPreview({ gains: /Priya Raman.*after accepting the invitation.*Game operator/ });
   await ada.confirm("Cancel");
 
   await site.api("POST", "/roles", { slug: "all", name: "All games", scope: "both", permissions: ["minecraft.*"] });
   await ada.open("/people/noah.berg");
   await ada.press("Add a grant");
-  await ada.pick("Scope", "Platform");
+  await ada.pickPlace("Platform");
   await ada.pick("Role", "All games");
   await expect(ada.dialog).toContainText("beats every deny");
-  await ada.confirm("Add the grant");
+  await ada.confirm("Share");
   await ada.open("/objects/server/eu-staging-lobbies-1/sharing");
   await ada.follow(/Noah Berg/);
   await ada.set("Type into a server's console", "Denied");

@@ -30,8 +30,8 @@ test("earlier addresses lead on with their query, and a move warns of a namesake
   }
 
   await ada.open("/find?q=invite");
-  await ada.follow("Invite a person");
-  await ada.sees("Invitations");
+  await ada.follow("Add or invite people");
+  await expect(ada.main.getByRole("button", { name: "Add people" })).toBeVisible();
   await ada.open("/find?q=who can stop lobby 01");
   await ada.follow(/^Who has “Stop a server”/);
   await expect(ada.main).toContainText("Operations");

@@ -23,7 +23,8 @@ test("a colleague is refused, asks, is granted, and sees it end", async ({ site,
   await noor.page.setViewportSize({ width: 1440, height: 720 });
   if (process.env.PICTURES) await noor.page.screenshot({ path: `${process.env.PICTURES}/asking.png` });
   await noor.confirm("Ask");
-  await noor.sees(/^Noor Haddad asks for Restart a server on Europe \/ Staging \/ Survival \/ .* for 4 hours$/);
+  await noor.sees("Noor Haddad asks for access to Survival 01");
+  await expect(noor.main).toContainText(/Restart a server on Europe \/ Staging \/ Survival \/ .* for 4 hours/);
 
   const mia = await browse("mia.novak", PHONE);
   await mia.follow(/^Decide: Noor Haddad asks for Restart a server/);
@@ -31,7 +32,7 @@ test("a colleague is refused, asks, is granted, and sees it end", async ({ site,
   await mia.page.setViewportSize(PHONE.viewport);
   await expect(mia.main.getByRole("button", { name: "Approve" })).toBeInViewport();
   await mia.select("For how long", "1 hour");
-  await expect(mia.main.getByRole("group", { name: "Who gains" })).toContainText("Noor Haddad");
+  await mia.seesPreview({ gains: "Noor Haddad" });
   await mia.page.setViewportSize({ width: 1440, height: 720 });
   if (process.env.PICTURES) await mia.page.screenshot({ path: `${process.env.PICTURES}/approving.png` });
   await mia.page.setViewportSize(PHONE.viewport);

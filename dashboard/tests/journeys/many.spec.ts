@@ -11,8 +11,8 @@ test("an owner shares with a person and a group, and takes it back", async ({ si
   await mia.press("Share");
   await mia.pick("People or groups", "Noah Berg");
   await mia.pick("People or groups", "Legal");
-  await mia.choose(/^Moderator /);
-  await mia.select("For how long", "7 days");
+  await mia.choose("Moderator");
+  await mia.choose("7 days");
   await expect(mia.dialog).toContainText("You may not see the members of groups.");
   await expect(mia.dialog.getByRole("group", { name: "Who has access now" })).toContainText(/Mia Novák.*Owner/);
   await expect(mia.dialog.getByRole("textbox", { name: "Link" })).toHaveValue(/#\/objects\/server\//);
@@ -20,7 +20,7 @@ test("an owner shares with a person and a group, and takes it back", async ({ si
   await mia.confirm("Share");
   expect(await site.allows("noah.berg", "minecraft.player.kick", SERVER)).toBe(true);
 
-  await mia.follow("Advanced");
+  await mia.follow("Grants");
   await mia.follow(/^Noah Berg/);
   await expect(mia.row(/minecraft\.player\.kick/).getByRole("radio", { name: "By role" })).toBeChecked();
   await mia.inspect("advanced");
@@ -34,18 +34,19 @@ test("an owner shares with a person and a group, and takes it back", async ({ si
 
 test("a pasted list is invited, and a leaver is offboarded in one step", async ({ site, company: ada }) => {
   await ada.go("People");
-  await ada.press("Invite many");
+  await ada.press("Add people");
   await ada.type("People", "Starters\ndisplayName,mail,city,accountEnabled\nOmar Odeh,omar@example.net,Bonn,False");
-  await expect(ada.row("Omar Odeh", ada.dialog)).toContainText("This account is disabled");
+  await expect(ada.dialog.getByRole("group", { name: "Omar Odeh" })).toContainText("This account is disabled");
   await expect(ada.dialog).toContainText("Skipped: Line 1, city.");
-  await ada.inspect("invite-export");
+  await ada.inspect("add-export");
   await ada.type("People", 'Jo Doe <jo@example.org>; "Roe, Al" <al@example.org>, Ada <ada@example.org>');
-  await ada.pick("Groups (optional)", "Support");
-  await ada.press("Invite 3 people");
-  await expect(ada.row("Ada", ada.dialog)).toContainText(/already has this name/);
+  await ada.pick("Groups", "Support");
+  await ada.seesPreview({ gains: /Support.*May take Moderator/ });
+  await ada.press("Add");
+  await expect(ada.dialog.getByRole("group", { name: "Ada" })).toContainText(/already has this name/);
   await expect(ada.dialog.getByRole("textbox", { name: "Links" })).toHaveValue(/^jo\thttp\S+\nal\thttp\S+$/);
-  await ada.inspect("invite-many");
-  await ada.confirm("I have copied them");
+  await ada.inspect("add-many");
+  await ada.confirm("I have copied it");
   expect(await site.api("GET", "/users/al")).toMatchObject({ display_name: "Roe, Al", groups: [{ slug: "support" }] });
 
   await ada.open("/people/noah.berg");
@@ -57,11 +58,10 @@ test("a pasted list is invited, and a leaver is offboarded in one step", async (
 
   await ada.open("/people/mia.novak");
   await ada.press("Offboard");
-  await expect(ada.dialog).toContainText(/They own.*Europe \/ Staging \/ Survival.*Groups.*Developers/);
-  await ada.pick("New owner of their objects", "Dev Patel");
-  await ada.seesPreview({ loses: "Mia Novák", gains: "Dev Patel" });
+  await ada.pick("New owner of Europe / Staging / Survival / Survival 01", "Dev Patel");
+  await ada.seesPreview({ loses: /Mia Novákloses all access.*Builder/, gains: /Dev Patel.*Owner/ });
   // A leaver keeps nothing, so no place may read as kept.
-  await expect(ada.dialog.getByRole("group", { name: "Who loses" })).not.toContainText("Except");
+  await expect(ada.dialog.locator("[data-change=lost]").filter({ hasText: /^(?!.*May ask).*Except/ })).toHaveCount(0);
   await ada.activate(ada.dialog.getByText("Show it on the map"));
   await expect(ada.dialog.getByRole("row", { name: /^Europe/ })).toContainText(/Game viewer, set here.*Not set/);
   await ada.inspect("offboard");
@@ -75,7 +75,7 @@ test("a pasted list is invited, and a leaver is offboarded in one step", async (
   await expect(ada.command().first()).toContainText("Ada offboarded Mia Novák");
   await expect(ada.command().nth(1)).toContainText("Noah Berg");
   const offboarding = await ada.unfold("Ada offboarded");
-  await ada.seesPreview({ loses: "Mia Novák lost access", gains: "Dev Patel gained access" });
+  await ada.seesEffects({ loses: "Mia Novák lost access", gains: "Dev Patel gained access" });
   await ada.activate(offboarding.getByText(/events, as recorded/));
   await expect(offboarding).toContainText("Ada removed Mia Novák from Developers");
   await expect(offboarding).not.toContainText(/[0-9a-f]{8}-[0-9a-f]{4}/);

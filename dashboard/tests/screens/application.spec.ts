@@ -57,9 +57,7 @@ test("after the first check come a second user, a no, a share, a second permissi
   const docs = await firstCheck(site, ada);
 
   await ada.go("People");
-  await ada.press("New person");
-  await ada.type("Name", "bob");
-  await ada.confirm("Create");
+  await ada.addPerson("bob");
   await ada.open("/applications/docs");
   expect(await docs.asks("bob", READ)).toBe(false);
   await expect(newestCheck(ada)).toContainText("bob has an account in Charter, but was not among the users whom Docs");
@@ -68,7 +66,7 @@ test("after the first check come a second user, a no, a share, a second permissi
   await ada.follow("Open its folder");
   await ada.press("Share");
   await ada.pick("People or groups", "bob");
-  await ada.choose(/^Docs editor/);
+  await ada.choose("Docs editor");
   await expect(ada.dialog).toContainText("Docs does not serve bob, so they will still get a no there.");
   await ada.inspect("application-share");
   await ada.press("Let Docs serve “All people”");

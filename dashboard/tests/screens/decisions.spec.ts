@@ -19,7 +19,7 @@ test("recorded decisions are listed, tried in a preview, and explained after the
   await site.api("POST", "/allowed-objects", { user: "bruno", permission: RESTART, type: "server" });
   await site.hasRecorded(7);
   await ada.page.reload();
-  await expect(ada.main).toContainText("Decisions made by followers are not recorded.");
+  await expect(ada.main.getByRole("link", { name: "What is not recorded" })).toBeVisible();
   await expect(ada.row(/Alice/)).toContainText(/Restart a server.*Survival.*Allowed.*Ada/);
   await ada.inspect("decisions");
   await ada.follow("Why", ada.row(/Bruno/));
@@ -79,7 +79,7 @@ test("findings say what was not looked for, and are fixed through the preview", 
   await ada.page.route("**/api/v1/findings?*", (route) => route.fulfill({ json: findings }));
   await ada.page.reload();
   await ada.press(/^Revoke: Kofi.*Administrator/);
-  await expect(ada.dialog.getByRole("group", { name: "Who may ask from now on" })).toContainText("Kofi");
+  await ada.seesPreview({ gains: /Kofi.*May (ask for|take)/ });
   await ada.press("Save and continue");
   await ada.seesPreview({ loses: "Kofi" });
   await ada.inspect("fix");

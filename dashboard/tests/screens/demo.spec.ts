@@ -40,7 +40,7 @@ test("a visitor is one of the company's people with a click, and finds weeks of 
   await ada.follow("Access reviews");
   await expect(ada.main).toContainText(/Staging in Europe.*Player data in Europe/);
 
-  await ada.open("/history/access?object=folder:eu-production-player-data&permission=minecraft.server.read");
+  await ada.open("/history/access?object=folder:eu-production-player-data");
   await ada.sees(/^\d+ users had “See a server” on Player data in the last 30 days$/);
   await expect(ada.section("Part of the time")).toContainText("offboarded");
   await expect(ada.section("Part of the time").locator(".period--denied")).toHaveCount(1);
@@ -57,6 +57,6 @@ test("a visitor is one of the company's people with a click, and finds weeks of 
   await mia.open("/");
   await mia.press(/^Mia/);
   await mia.sees(HOME);
-  await expect(mia.row(/In a hidden folder/)).toContainText("na-staging");
+  await expect(mia.row(/In a hidden folder/)).toContainText("Staging");
   await mia.inspect("home-owner");
 });

@@ -104,7 +104,7 @@ test("a passkey is added, signs in, and steps up in the middle of a filled form"
   // The preview of an installation runs the program, so the proof comes before it.
   await site.restartLater(STALE_MINUTES);
   await ada.page.unrouteAll();
-  await ada.go("Applications");
+  await ada.open("/applications?install=1");
   await ada.press("Install");
   await ada.settled();
   await ada.select("Module", "Another program");

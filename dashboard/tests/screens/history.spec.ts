@@ -41,7 +41,7 @@ test("screens show the past without a way to change it, and two moments are comp
   await expect(bar).toBeVisible();
 
   await ada.selectInTree("Europe", "Lobby");
-  await ada.follow("Advanced");
+  await ada.follow("Grants");
   await ada.follow(/^Contractors Denied/);
   await expect(ada.row(/Restart a server/)).toContainText(/Denied.*on Europe/);
   await expect(ada.main.getByRole("radio").or(ada.main.getByRole("button", { name: /Add|Revoke/ }))).toHaveCount(0);

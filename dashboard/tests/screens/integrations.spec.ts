@@ -34,7 +34,7 @@ test("an integration is created, acts for its user, and is changed and removed",
   await ada.open("/objects/doc/42/history");
   await expect(ada.main).toContainText("docs:alice, through docs created");
   await ada.inspect("history-through");
-  await ada.follow("Advanced");
+  await ada.follow("Grants");
   await ada.pick("Add a person or group", "All users of docs");
   await ada.set("Read a document", "Allowed");
   await ada.press("Save 1 change");

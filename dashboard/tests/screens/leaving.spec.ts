@@ -17,7 +17,7 @@ test("a help desk resets a password and stops a leaver, and a finding has what i
   expect(await desk.copySecret("Make a reset link")).toContain("reset-password");
 
   await desk.press("Offboard");
-  await desk.pick("New owner of their objects", "Ada");
+  await desk.pick("New owner of Europe / Lobby", "Ada");
   await desk.press("Take away what I can");
   await expect(desk.dialog.getByRole("alert")).toContainText("suspended");
   await desk.inspect("offboard-partly");
@@ -30,7 +30,7 @@ test("a help desk resets a password and stops a leaver, and a finding has what i
   await ada.follow("Account");
   await ada.change("Keep inactive");
   await ada.press("Offboard");
-  await ada.pick("New owner of their objects", "Ada");
+  await ada.pick("New owner of Europe / Lobby", "Ada");
   await ada.confirm("Offboard");
   await ada.open("/findings");
   await expect(ada.main).toContainText("Unused access was not looked for");

@@ -183,6 +183,8 @@ test("a game server runs on an enrolled node with all its screens, and its modul
   await site.setUp();
   const ada = await browse("ada");
   await ada.go("Applications");
+  await expect(ada.main).not.toContainText("Modules");
+  await ada.open("/applications?install=1");
   await ada.press("Install");
   await ada.settled();
   await ada.select("Module", "minetest");
@@ -252,7 +254,7 @@ test("the module in Go gets its screen from its description, in the user's langu
   await site.setUp();
   await site.api("POST", "/objects", { type: "folder", name: "Lab", external_id: "lab" });
   const ada = await browse("ada");
-  await ada.open("/modules");
+  await ada.open("/applications?install=1");
   await ada.press("Install");
   await ada.settled();
   await ada.select("Module", "Another program");

@@ -34,13 +34,13 @@ test("an operator rebuilds a projection, takes a backup, and notices an outage",
   await ada.change("Switch: directory");
   await ada.change("Roll back: directory");
   await ada.change("Take a backup");
-  await expect(ada.row(/^backup/)).toContainText(/Done.*\.backup/);
-  await expect(ada.row(/^projection.rollback/)).toContainText("Done");
+  await expect(ada.row(/^Backup/)).toContainText(/Done.*\.backup/);
+  await expect(ada.row(/^Returning to earlier tables/)).toContainText("Done");
   await ada.inspect("system");
 
   await site.stopServer();
   await expect(ada.main.getByRole("alert")).toContainText("The server does not respond.");
-  await expect(ada.row(/^backup/)).toBeVisible();
+  await expect(ada.row(/^Backup/)).toBeVisible();
   await ada.inspect("outage");
   await site.startServer();
   await expect(ada.main.getByRole("alert")).toBeHidden();

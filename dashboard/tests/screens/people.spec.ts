@@ -17,22 +17,21 @@ test("a person joins a group, gets a grant that is extended and revoked, and lea
   await ada.confirm("Add");
 
   await ada.press("Add a grant");
-  await ada.pick("Scope", "Lobby");
-  await ada.select("Kind", "Allow one permission");
-  await ada.pick("Permission", "Stop a server");
+  await ada.pickPlace("Lobby");
+  await ada.choose(/^One permission/);
+  await ada.pick("Permission", "Stop a server", ada.dialog);
+  await ada.choose("Until a time…");
   await ada.typeTime("Ends", "2099-05-17T09:30");
-  await ada.confirm("Add the grant");
+  await ada.confirm("Share");
   await ada.press(/^Change end: .*Lobby/);
   await ada.typeTime("Ends", "2099-06-01T08:00");
-  await expect(ada.dialog).toContainText(/Who (gains|loses).*Monday, June 1, 2099/);
+  await expect(ada.dialog).toContainText(/gains access.*Monday, June 1, 2099/);
   await ada.confirm("Change end");
   await expect(ada.row(/Lobby/)).toContainText(/until Jun 1, 2099.*08:00/);
   await ada.inspect("person");
 
   await ada.pick("Where", "Lobby");
-  await expect(ada.row(/Stop a server/, ada.section("Each permission on one scope"))).toContainText(
-    "own grant, on Europe / Lobby",
-  );
+  await expect(ada.row(/Stop a server/, ada.section("Check a place"))).toContainText("own grant, on Europe / Lobby");
   await ada.pick("Permission", "Stop a server");
   await expect(ada.section("Where Inés Ibarra has a permission").getByRole("row")).toHaveText([/Object/, /Lobby/]);
   await ada.inspect("person-permissions");

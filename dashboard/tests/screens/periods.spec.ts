@@ -50,7 +50,7 @@ test("a brief access is drawn, explained, exported and printed", async ({ site, 
 
   await ada.press(/^Nora Nagel: /);
   await ada.follow(/\d\d:\d\d$/, card);
-  await ada.seesPreview({ gains: "Nora Nagel gained access" });
+  await ada.seesEffects({ gains: "Nora Nagel gained access" });
 });
 
 test("a comparison says that it has only two moments, and leads to the access between them", async ({ site, ada }) => {

@@ -69,9 +69,7 @@ test("a new installation is set up, filled, asked and audited without the comman
 
   for (const name of ["Alice", "Bob"]) {
     await ada.go("People");
-    await ada.press("New person");
-    await ada.type("Name", name);
-    await ada.confirm("Create");
+    await ada.addPerson(name);
     await ada.sees(name);
   }
   await ada.go("People");
@@ -85,16 +83,16 @@ test("a new installation is set up, filled, asked and audited without the comman
     await ada.confirm("Add");
   }
   await ada.press("Add a grant");
-  await ada.pick("Scope", "Europe");
-  await ada.pick("Role", "Game operator");
+  await ada.pickPlace("Europe");
+  await ada.choose("Game operator");
   await ada.seesPreview({ gains: "Alice, Bob" });
   await ada.inspect("add-grant");
   await picture(ada, "grant");
-  await ada.confirm("Add the grant");
+  await ada.confirm("Share");
 
   await ada.go("Objects");
   await ada.selectInTree("Europe", "Survival");
-  await ada.follow("Advanced");
+  await ada.follow("Grants");
   await ada.pick("Add a person or group", "Bob");
   await expect(ada.row(/Restart a server/)).toContainText("Game operator, through Operations, on Europe");
   await ada.set("Restart a server", "Denied");
@@ -117,7 +115,7 @@ test("a new installation is set up, filled, asked and audited without the comman
     "Ada denied Bob “Restart a server” on Europe / Survival",
   );
   await ada.unfold("Bob is still learning");
-  await ada.seesPreview({ loses: "Bob lost access" });
+  await ada.seesEffects({ loses: "Bob lost access" });
   await picture(ada, "history");
 
   await site.useAdministrator();

@@ -104,9 +104,10 @@ test("today lists break-glass and grants that end, and leads to what settles the
   await ada.type("Reason", "It runs again.");
   await ada.seesPreview({ loses: "Kofi Kuffour" });
   await ada.confirm("End now");
+  await expect(ada.section(/^0 changes, and no record of checks/)).toContainText("The decision log was off");
+  await ada.type("Note", "Needed, and nothing else was done.");
   await ada.press("Close the review");
-  await ada.type("Reason", "Needed, and nothing else was done.");
-  await ada.confirm("Close the review");
+  await expect(ada.notice).toContainText("The review is closed.");
   await ada.inspect("request-ended");
   await ada.go("Home");
   await ada.sees("Nothing waits for you");

@@ -14,7 +14,9 @@ test("a saved plan is applied, later changes are listed, and the apply is undone
   await grant("server:lobby", "hugo");
 
   await ada.go("Audit");
-  await ada.follow("Access in files");
+  await ada.settled();
+  await expect(ada.main.getByRole("link", { name: "Access in files" })).toBeHidden();
+  await ada.open("/history/sets");
   await expect(ada.main).toContainText("No plan has been applied yet.");
   await ada.press("Apply a plan");
   await choose(FILE);

@@ -10,7 +10,7 @@ test("sharing shows where each permission comes from, previews a change, saves i
 }) => {
   await ada.go("Objects");
   await ada.selectInTree("Europe", "The guild", "Survival");
-  await ada.follow("Advanced");
+  await ada.follow("Grants");
   await ada.inspect("sharing-grants");
   await ada.follow(/^Support/);
   await expect(ada.row(/^Restart a server minecraft/)).toContainText("Game support, platform-wide");
@@ -19,8 +19,8 @@ test("sharing shows where each permission comes from, previews a change, saves i
   await ada.set("Ban a player", "Allowed");
   // Dmitri is denied the restart already, as a contractor.
   await ada.seesPreview({
-    loses: /^Who losesBruno Bauer, Chiara ContiRestart/,
-    gains: /Bruno Bauer, Chiara Conti, Dmitri Danilov.*Ban a player/,
+    loses: /^Bruno Bauer, Chiara Conti.*Restart/,
+    gains: /Bruno Bauer, Chiara Conti.*Ban a player.*Dmitri Danilov.*Ban a player/,
   });
   await ada.inspect("sharing");
   await ada.go("Home");
@@ -91,7 +91,7 @@ test("an owner without any other permission shares, undoes, and sees nothing els
   await ines.inspect("owner-object");
   await hugo.go("Objects");
 
-  await ines.follow("Advanced");
+  await ines.follow("Grants");
   await ines.pick("Add a person or group", "Hugo Haas");
   await ines.set("See a factory", "Allowed");
   await ines.seesPreview({ gains: "Hugo Haas" });

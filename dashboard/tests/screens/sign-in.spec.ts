@@ -9,9 +9,13 @@ import type { User } from "../support/user";
 const NEW_PASSWORD = "another long passphrase";
 
 async function invite(ada: User, name: string): Promise<string> {
-  await ada.press("Invite");
-  await ada.type("Full name", name);
-  return ada.copySecret("Invite");
+  await ada.press("Add people");
+  await ada.type("People", name);
+  await ada.press("Add");
+  const link = await ada.dialog.getByRole("textbox", { name: /^Link for/ }).inputValue();
+  await ada.confirm("I have copied it");
+  await ada.page.goBack();
+  return link;
 }
 
 test("an invited person chooses a password, and gets in again by a reset", async ({ site, ada, browse }) => {

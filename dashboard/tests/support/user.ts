@@ -135,7 +135,7 @@ export class User {
   async choose(name: Name) {
     const radio = this.page.getByRole("radio", { name });
     if (this.input === "mouse") return radio.click();
-    await this.tabTo(this.page.getByRole("radio", { checked: true }));
+    await this.tabTo(this.page.locator("fieldset", { has: radio }).last().getByRole("radio", { checked: true }));
     await expect(async () => {
       if (!(await radio.isChecked())) await this.page.keyboard.press("ArrowDown");
       await expect(radio).toBeChecked({ timeout: 150 });
@@ -194,6 +194,19 @@ export class User {
       await expect(option).toHaveAttribute("data-focused", { timeout: 150 });
     }).toPass({ intervals: [0], timeout: 20_000 });
     await this.page.keyboard.press("Enter");
+  }
+
+  /** Chooses the place in the dialog that shares. */
+  pickPlace(name: string) {
+    return this.pick("Where", name, this.dialog);
+  }
+
+  /** Adds a person without an invitation. That leads to their page. */
+  async addPerson(name: string) {
+    await this.press("Add people");
+    await this.type("People", name);
+    await this.tick("Send an invitation");
+    await this.confirm("Add");
   }
 
   /** Sets a permission in the three-way control. */
@@ -275,8 +288,25 @@ export class User {
     return secret;
   }
 
-  /** Expects who loses and who gains in the preview. */
-  async seesPreview({ loses = "No one", gains = "No one" }: { loses?: Name; gains?: Name }) {
+  /** Expects who loses and who gains in the preview. A side's text has each name, followed by that row's lines. */
+  async seesPreview({ loses = /^$/, gains = /^$/ }: { loses?: Name; gains?: Name }) {
+    const preview = this.page.getByRole("table", { name: "Preview" }).last();
+    const textOf = (change: string) =>
+      preview.locator("tbody").evaluateAll((rows, change) => {
+        const texts = rows.map((row) => {
+          const cells = [...row.querySelectorAll(`[data-change=${change}] > td`)];
+          const parts = [row.querySelector("th"), row.querySelector(".preview-names"), ...cells];
+          return cells.length > 0 ? parts.map((part) => part?.textContent ?? "").join(" ") : "";
+        });
+        return texts.join("");
+      }, change);
+    await expect(preview).toBeVisible();
+    await expect.poll(() => textOf("lost")).toMatch(loses);
+    await expect.poll(() => textOf("gained")).toMatch(gains);
+  }
+
+  /** Expects who lost and who gained by the command of the history that is open. */
+  async seesEffects({ loses = "No one", gains = "No one" }: { loses?: Name; gains?: Name }) {
     await expect(this.page.getByRole("group", { name: "Who loses" }).last()).toContainText(loses);
     await expect(this.page.getByRole("group", { name: "Who gains" }).last()).toContainText(gains);
   }

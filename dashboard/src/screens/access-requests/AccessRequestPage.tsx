@@ -8,9 +8,9 @@ import type { ScopeRef } from "../../api/types";
 import { Consequences } from "../../changes/Consequences";
 import { useNow } from "../../components/hooks";
 import { Facts, Heading, Section } from "../../components/layout";
-import { objectPage, UserLink } from "../../components/names";
+import { lengthText } from "../../components/lengths";
+import { objectPage, UserLink, userName } from "../../components/names";
 import { Note } from "../../components/states";
-import { duration } from "../../i18n/format";
 import { t } from "../../i18n/texts";
 import { Link } from "../../shell/address";
 import { useCaller } from "../../shell/caller";
@@ -18,7 +18,8 @@ import { CappedRequest } from "../ceilings/notes";
 import { Approval } from "../requests/Approval";
 import { type Step, Timeline } from "../requests/Timeline";
 import { Withdraw } from "./Withdraw";
-import { type AccessRequest, contentOf, headlineOf, lapseOf, placeOf, statusOf } from "./words";
+import { type AccessRequest, contentOf, headlineOf, lapseOf, placeOf, statusOf, targetOf } from "./words";
+import { pageTitle } from "../requests/words";
 
 function Permissions({ request }: { request: AccessRequest }) {
   return (
@@ -54,6 +55,7 @@ function Answer({ request }: { request: AccessRequest }) {
   return (
     <Approval
       subject={headlineOf(request)}
+      receiver={{ user: userName(request.user), role: contentOf(request) }}
       asked={request.seconds}
       overrulesDeny={request.overrules_deny}
       denyPlaces={useDenyPlaces(request)}
@@ -96,7 +98,8 @@ export function AccessRequestDetails({ request }: { request: AccessRequest }) {
     : t("They can't see this object. If you approve, they learn that it exists.");
   return (
     <>
-      <Heading title={headlineOf(request)} />
+      <Heading title={pageTitle(userName(request.user), object?.name ?? placeOf(request), isPending)} />
+      <p className="intro">{`${targetOf(request)} ${lengthText(seconds)}`}</p>
       {request.overrules_deny && !request.can_answer && (
         <Note icon="warn">
           {t("This access is denied on purpose. The approver is told that approving overrules a deny.")}
@@ -115,9 +118,7 @@ export function AccessRequestDetails({ request }: { request: AccessRequest }) {
       <Facts
         facts={[
           [t("Who asks"), <UserLink user={request.user} key="user" />],
-          [t("For"), contentOf(request)],
           [t("On"), object ? <Link to={objectPage(object)}>{placeOf(request)}</Link> : placeOf(request)],
-          [t("For how long"), seconds === undefined ? t("No end") : duration(seconds)],
           [t("Their note"), answer?.reason],
         ]}
       />

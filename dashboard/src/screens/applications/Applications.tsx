@@ -2,7 +2,7 @@
 
 import { Heading } from "../../components/layout";
 import { t } from "../../i18n/texts";
-import { Link, useMoment } from "../../shell/address";
+import { Link, useAddress, useMoment } from "../../shell/address";
 import { useCaller } from "../../shell/caller";
 import { Gate } from "../../shell/Gate";
 import { Services } from "../people/Users";
@@ -13,6 +13,8 @@ import { Modules } from "./Modules";
 export function Applications() {
   const caller = useCaller();
   const isPast = useMoment() !== undefined;
+  // The search leads here with `install`, for the first module.
+  const [{ install }] = useAddress();
   const showsModules = !isPast && caller.can("core.module.read");
   const showsServices = caller.canRead("core.user.read");
   return (
@@ -24,9 +26,9 @@ export function Applications() {
           </Link>
         )}
       </Heading>
-      {isPast && <p className="hint">{t("Applications and modules are listed only for the present.")}</p>}
+      {isPast && <p className="hint">{t("Applications are listed only for the present.")}</p>}
       {showsModules && <Integrations />}
-      {showsModules && <Modules />}
+      {showsModules && (caller.uses("modules") || !!install) && <Modules />}
       {showsServices && <Services />}
       {caller.canRead("core.permission.read") && <Catalog />}
     </Gate>

@@ -6,7 +6,7 @@ import { read } from "../../api/client";
 import { useRead } from "../../api/queries";
 import { get, post, remove } from "../../api/requests";
 import { Change } from "../../changes/Change";
-import { useCatalog } from "../../components/catalog";
+import { useCatalog, useIsOffered } from "../../components/catalog";
 import { download } from "../../components/files";
 import { Section, Table } from "../../components/layout";
 import { PermissionKey } from "../../components/names";
@@ -54,6 +54,7 @@ export function Catalog() {
   const caller = useCaller();
   const isPast = useMoment() !== undefined;
   const { query, tree } = useCatalog();
+  const isOffered = useIsOffered();
   const [showsCore, setShowsCore] = useState(false);
   const modules = useModules().data?.items;
   const applications = useRead(caller.can("core.module.read") && get("/integrations")).data?.items;
@@ -98,7 +99,7 @@ export function Catalog() {
                 <div className="catalog">
                   <Table
                     label={namespace}
-                    rows={resources.flatMap((resource) => resource.permissions)}
+                    rows={resources.flatMap((resource) => resource.permissions).filter((it) => isOffered(it.key))}
                     rowKey={(it) => it.key}
                     empty={t("None")}
                     columns={[

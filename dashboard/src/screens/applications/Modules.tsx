@@ -4,7 +4,7 @@ import { useRead } from "../../api/queries";
 import { get, post, remove } from "../../api/requests";
 import type { Schema } from "../../api/types";
 import { Change, ChangeDialog, DialogButton } from "../../changes/Change";
-import { SummaryLines } from "../../changes/Summary";
+import { PreviewTable } from "../../changes/PreviewTable";
 import { usePermissions } from "../../components/catalog";
 import { CheckField, SelectField, useField } from "../../components/form";
 import { Facts, Heading, Resource, Section, Table } from "../../components/layout";
@@ -167,7 +167,7 @@ function WhatGoes({ preview }: { preview: Schema<"UninstallPreview"> }) {
     <>
       {preview.summary && (
         <div className="consequences">
-          <SummaryLines summary={preview.summary} describe={describe} />
+          <PreviewTable summary={preview.summary} describe={describe} />
         </div>
       )}
       <Facts facts={kinds.map(([title, count, names]) => [title, listed(count, names)])} />

@@ -53,7 +53,7 @@ function usePlaces(text: string) {
 }
 
 function Sentence({ draft, isNew, edit }: { draft: Draft; isNew: boolean; edit: (change: Partial<Draft>) => void }) {
-  const { permissions, describe } = usePermissions();
+  const { choices: permissions, describe } = usePermissions();
   const access = { id: ALL_ACCESS, name: t("access"), hint: t("all permissions") };
   const useCapped = (text: string) => ({
     choices: [...matching([access], text), ...permissionChoices(permissions, text).choices],

@@ -46,10 +46,26 @@ function CappedGrants() {
 function DenyOrCeiling() {
   const title = t("A deny, or a ceiling?");
   const rows = [
-    { about: t("A nearer grant or an approval"), deny: t("overrules it"), ceiling: t("does not count") },
-    { about: t("The owner of a folder further in"), deny: t("is not bound there"), ceiling: t("is bound") },
-    { about: t("Where inheritance is off"), deny: t("it stops"), ceiling: t("it holds") },
-    { about: t("Who sets it"), deny: t("any user who can share"), ceiling: t("an administrator") },
+    {
+      about: t("A nearer grant or an approval"),
+      deny: t("The grant overrules the deny."),
+      ceiling: t("The ceiling still applies."),
+    },
+    {
+      about: t("The owner of a folder further in"),
+      deny: t("The owner still has access there."),
+      ceiling: t("The ceiling applies to the owner too."),
+    },
+    {
+      about: t("Where inheritance is off"),
+      deny: t("The deny does not apply there."),
+      ceiling: t("The ceiling still applies."),
+    },
+    {
+      about: t("Who sets it"),
+      deny: t("Any user who can share sets a deny."),
+      ceiling: t("Only an administrator sets a ceiling."),
+    },
   ];
   return (
     <Section title={title}>

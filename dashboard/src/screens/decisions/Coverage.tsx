@@ -7,15 +7,19 @@ import { rich, t } from "../../i18n/texts";
 
 type Known = Schema<"DecisionCoverage">;
 
-function gapText({ from, until, cause, dropped }: Schema<"DecisionGap">): string {
+export function gapCause(cause: Schema<"DecisionGap">["cause"]): string {
   const causes: Record<typeof cause, string> = {
     dropped: t("A server had no room for these decisions."),
     not_recording: t("A server was running with recording turned off."),
     not_stored: t("A server was killed, or could not store these decisions."),
     no_server: t("No server is known to have run."),
   };
+  return causes[cause];
+}
+
+function gapText({ from, until, cause, dropped }: Schema<"DecisionGap">): string {
   const missing = dropped ? t("{count} is missing.|{count} are missing.", { count: dropped }) : "";
-  return `${shortTime(from)} – ${shortTime(until)}: ${causes[cause]} ${missing}`;
+  return `${shortTime(from)} – ${shortTime(until)}: ${gapCause(cause)} ${missing}`;
 }
 
 function Gaps({ gaps, gap_count: count }: Known) {
@@ -43,16 +47,7 @@ function periodText({ from, until }: Known): string {
     : t("No decisions are recorded for this time.");
 }
 
-function unseenText({ not_seen }: Known): string {
-  const unseen: Record<Schema<"UnseenDecisions">, string> = {
-    followers: t("Decisions made by followers are not recorded."),
-    rows_of_lists: t("The individual rows of filters and lists are not recorded."),
-  };
-  return not_seen.map((it) => unseen[it]).join(" ");
-}
-
-/** `isFolded` is for readers who are no operators: they see the period, and can unfold the rest. */
-export function Coverage({ coverage, isFolded }: { coverage: Known; isFolded?: boolean }) {
+export function Coverage({ coverage }: { coverage: Known }) {
   const isOff = coverage.kept_days === 0;
   return (
     <div className="coverage">
@@ -67,16 +62,12 @@ export function Coverage({ coverage, isFolded }: { coverage: Known; isFolded?: b
       {(!isOff || coverage.from) && (
         <>
           {coverage.gap_count > 0 && <Gaps {...coverage} />}
-          {isFolded ? (
-            <details className="small">
-              <summary>{periodText(coverage)}</summary>
-              {unseenText(coverage)}
-            </details>
-          ) : (
-            <p className="small">
-              {periodText(coverage)} {unseenText(coverage)}
-            </p>
-          )}
+          <p className="small">
+            {periodText(coverage)}{" "}
+            <a href="docs/audit/decisions.html" target="_blank">
+              {t("What is not recorded")}
+            </a>
+          </p>
         </>
       )}
     </div>

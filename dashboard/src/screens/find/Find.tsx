@@ -13,7 +13,7 @@ import { t } from "../../i18n/texts";
 import { Link, useAddress } from "../../shell/address";
 import { useCaller } from "../../shell/caller";
 import { Answers } from "./Answers";
-import { readQuestion } from "./question";
+import { personAskedAbout, readQuestion } from "./question";
 import { useScreens } from "./screens";
 
 function Results({ text }: { text: string }) {
@@ -69,7 +69,7 @@ export function Find() {
           {t("Type the name of an object, a person, a group or a role. Or ask: can bob restart survival")}
         </p>
       )}
-      {question ? <Answers question={question} /> : text && <Results text={text} />}
+      {question ? <Answers question={question} /> : text && <Results text={personAskedAbout(text) ?? text} />}
     </div>
   );
 }

@@ -2,7 +2,9 @@
 
 const OPENERS = ["can", "may", "kann", "darf"];
 const SELF = ["i", "me", "ich"];
-const FILLERS = ["a", "an", "the", "on", "in", "to", "of", "den", "die", "das", "auf"];
+const FILLERS = ["a", "an", "the", "on", "in", "to", "of", "den", "die", "das", "auf", "not", "nicht"];
+const WHY = /^(?:why|warum)\s+(?:can['’]?t|cannot|can|may|kann|darf)\s+/;
+const WHAT = /^(?:what|was)\s+(?:can|may|kann|darf)\s+(.+?)(?:\s+(?:do|tun))?\s*\??$/i;
 
 export interface Question {
   /** The first word of the person's name. Without it, the question is about the caller. */
@@ -14,13 +16,18 @@ export interface Question {
 }
 
 export function readQuestion(text: string): Question | undefined {
-  const [opener = "", who, ...rest] = text.toLowerCase().replace(/\?+$/, "").trim().split(/\s+/);
+  // "Why can't Carl stop it" has the same answer as "can Carl stop it", and that answer leads to its reason.
+  const plain = text.toLowerCase().replace(/\?+$/, "").trim().replace(WHY, "can ");
+  const [opener = "", who, ...rest] = plain.split(/\s+/);
   const words = rest.filter((word) => !FILLERS.includes(word));
   if (["who", "wer"].includes(opener) && OPENERS.includes(who ?? "") && words.length > 1)
     return { isAboutAll: true, words };
   if (!OPENERS.includes(opener) || !who || words.length === 0) return undefined;
   return { who: SELF.includes(who) ? undefined : who, words };
 }
+
+/** Returns the name in "what can Sam do". That person's page has the answer. */
+export const personAskedAbout = (text: string) => WHAT.exec(text.trim())?.[1];
 
 interface Named {
   key: string;

@@ -9,13 +9,14 @@ import { ChooseMoment } from "../../shell/Past";
 
 export function HistoryHeading({ title, children }: { title: string; children?: ReactNode }) {
   const isPast = useMoment() !== undefined;
+  const caller = useCaller();
   const frame = useRef<HTMLDivElement>(null);
   // On a phone the tabs scroll sideways, and the current tab may be out of sight.
   useEffect(() => {
     frame.current?.querySelector("[aria-current]")?.scrollIntoView({ block: "nearest", inline: "nearest" });
   }, []);
   // A reviewer opens their reviews without the other pages.
-  if (!useCaller().can("core.audit.read")) return <Heading title={title}>{children}</Heading>;
+  if (!caller.can("core.audit.read")) return <Heading title={title}>{children}</Heading>;
   return (
     <div className="audit-heading" ref={frame}>
       <Heading title={title}>
@@ -31,7 +32,7 @@ export function HistoryHeading({ title, children }: { title: string; children?: 
           !isPast && ["/findings", t("Findings")],
           !isPast && ["/history/decisions", t("Decisions")],
           !isPast && ["/history/sign-ins", t("Sign-ins")],
-          !isPast && ["/history/sets", t("Access in files")],
+          !isPast && caller.uses("access_files") && ["/history/sets", t("Access in files")],
           !isPast && ["/history/proofs", t("Proofs")],
         ]}
       />

@@ -49,7 +49,7 @@ export function Proofs() {
             title={t("Checkpoint")}
             about={rich(
               "Keep it where the database's administrators can't write. {command} then notices a rewritten log.",
-              { command: <code>{"charter replay verify --checkpoint"}</code> },
+              { command: <code>{"charter system replay verify --checkpoint"}</code> },
             )}
           >
             <button className="btn" onClick={() => saved.mutate()}>

@@ -25,7 +25,7 @@ function Saved({ file, offset }: { file: string; offset: number }) {
           offset: String(offset),
         })}
       </p>
-      <VerifyCommand label={t("Command that checks the proof")} command={`charter replay check-proof ${file}`} />
+      <VerifyCommand label={t("Command that checks the proof")} command={`charter system replay check-proof ${file}`} />
       <p className="actions">
         <button className="btn btn--main" autoFocus onClick={closeDialog}>
           {t("Done")}

@@ -6,7 +6,7 @@ import { useNow } from "../../components/hooks";
 import { Heading, Section } from "../../components/layout";
 import { userName } from "../../components/names";
 import { Failure, Loaded, Loading, More } from "../../components/states";
-import { clockTime, DAY_MILLISECONDS, fullTime, shortDate, shortTime, weekday } from "../../i18n/format";
+import { clockTime, fullTime, longDate, shortTime } from "../../i18n/format";
 import { t } from "../../i18n/texts";
 import { Link } from "../../shell/address";
 import { useCaller } from "../../shell/caller";
@@ -17,7 +17,7 @@ import { OwnGrants } from "./OwnGrants";
 import { OwnRequests } from "./OwnRequests";
 import { Health, Recent, Week } from "./platform";
 import { Protection } from "./Protection";
-import { useWaiting, type Waiting, WEEK_DAYS } from "./waiting";
+import { useWaiting, type Waiting } from "./waiting";
 
 function WaitingItem({
   item: { kind, due, title, detail, warning, action },
@@ -26,7 +26,6 @@ function WaitingItem({
   item: Waiting;
   isFirst: boolean;
 }) {
-  const now = useNow(60_000);
   return (
     <li className={isFirst ? "todo todo--next" : "todo"}>
       <p className="todo-when">
@@ -38,7 +37,7 @@ function WaitingItem({
         ) : due ? (
           <>
             {t("Due {day}", {
-              day: Date.parse(due) < now + WEEK_DAYS * DAY_MILLISECONDS ? weekday(due) : shortDate(due),
+              day: longDate(due),
             })}
             <small>{clockTime(due)}</small>
           </>

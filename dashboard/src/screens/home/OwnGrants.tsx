@@ -26,8 +26,6 @@ function Place({ grant: { scope, objects, affects } }: { grant: OwnGrant }) {
     scope.object.path?.every((name) => name === null) && scope.object.path.length > 0
       ? t("In a hidden folder")
       : objectPath(scope.object),
-    // The names of hidden folders stay hidden, but the object's own key often tells it from its namesakes.
-    scope.object.path?.includes(null) && scope.object.external_id !== scope.object.id && scope.object.external_id,
     objects !== undefined && t("{count} object|{count} objects", { count: objects }),
     affects !== "all" && reaches()[affects],
   ];

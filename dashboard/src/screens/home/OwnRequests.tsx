@@ -5,7 +5,7 @@ import { useRead } from "../../api/queries";
 import { get } from "../../api/requests";
 import { Section } from "../../components/layout";
 import { Failure } from "../../components/states";
-import { clockTime, fullTime, weekday } from "../../i18n/format";
+import { clockTime, fullTime, shortDate } from "../../i18n/format";
 import { useNow } from "../../components/hooks";
 import { t } from "../../i18n/texts";
 import { Link } from "../../shell/address";
@@ -70,7 +70,7 @@ export function OwnRequests() {
       <ol className="log">
         {lines.slice(0, SHOWN_MAX).map((line) => (
           <li key={line.to}>
-            <time dateTime={line.at}>{(Date.parse(line.at) >= today ? clockTime : weekday)(line.at)}</time>
+            <time dateTime={line.at}>{(Date.parse(line.at) >= today ? clockTime : shortDate)(line.at)}</time>
             <p>
               <Link to={line.to}>{line.status}</Link>
               <br />

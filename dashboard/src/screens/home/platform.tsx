@@ -11,7 +11,7 @@ import { Icon } from "../../components/Icon";
 import { Section } from "../../components/layout";
 import { grantContent, onScope, SubjectLink } from "../../components/names";
 import { Loaded } from "../../components/states";
-import { clockTime, DAY_MILLISECONDS, shortTime, weekday } from "../../i18n/format";
+import { clockTime, DAY_MILLISECONDS, shortDate, shortTime, weekday } from "../../i18n/format";
 import { t } from "../../i18n/texts";
 import { Link } from "../../shell/address";
 import { useCaller } from "../../shell/caller";
@@ -87,7 +87,7 @@ export function Recent() {
             {items.map((command) => (
               <li key={command.first}>
                 <time dateTime={command.main.recorded_at}>
-                  {(Date.parse(command.main.recorded_at) >= today ? clockTime : weekday)(command.main.recorded_at)}
+                  {(Date.parse(command.main.recorded_at) >= today ? clockTime : shortDate)(command.main.recorded_at)}
                 </time>
                 <p>
                   <CommandSentence command={command} describe={describe} />

@@ -33,7 +33,7 @@ function withAll(all: Choice, { choices, ...rest }: Choices, text: string): Choi
 
 function QuestionBar({ map }: { map: AccessMap | undefined }) {
   const [{ subject, permission, root }, setAddress] = useAddress();
-  const { permissions, describe } = usePermissions();
+  const { choices: permissions, describe } = usePermissions();
   const everybody = { id: ALL, name: t("everybody") };
   const anyAction = { id: ALL, name: t("any action") };
   const allPlaces = { id: ALL, name: t("all places") };

@@ -24,7 +24,10 @@ const FEW_PERMISSIONS = 3;
 export const grantsOf = (map: AccessMap, { access }: MapCell): Grant[] =>
   access.grants.flatMap((index) => map.grants[index] ?? []);
 
-/** Gives each role the initial of its last word. Roles with the same get two letters. */
+/**
+ * Gives each role the initials of its first and last word, so that it has the same letters on every screen. Only a role
+ * whose initials another role of the same picture has gets other letters.
+ */
 export function lettersOf(map: { grants: Pick<Grant, "role">[] }): Map<string, { letters: string; name: string }> {
   const roles = new Map(map.grants.flatMap(({ role }) => (role ? [[role.id, role.name] as const] : [])));
   const initials = (name: string) =>
@@ -40,7 +43,8 @@ export function lettersOf(map: { grants: Pick<Grant, "role">[] }): Map<string, {
       const words = initials(name);
       const pairs = (words.at(-1) ?? []).slice(1).map((letter) => initial(name) + letter.toLowerCase());
       const ofWords = words.length > 1 ? [(words[0]?.[0] ?? "").toUpperCase() + initial(name)] : [];
-      const letters = [initial(name), ...ofWords, ...pairs].find((it) => !taken.has(it)) ?? initial(name);
+      const letters =
+        [...(ofWords.length > 0 ? ofWords : [initial(name)]), ...pairs].find((it) => !taken.has(it)) ?? initial(name);
       taken.add(letters);
       return [id, { letters, name }];
     }),

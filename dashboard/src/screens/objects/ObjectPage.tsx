@@ -115,7 +115,7 @@ export function ObjectPage() {
             ofModule.tabs.length > 0 ? `${page}/access` : page,
             may("core.decision.read") ? t("Who may do what") : t("What you may do"),
           ],
-          may("core.grant.read") && [`${page}/sharing`, t("Advanced")],
+          may("core.grant.read") && [`${page}/sharing`, t("Grants")],
           !!object.home &&
             (may("core.group.read") || may("core.role.read")) && [`${page}/groups-and-roles`, t("Groups and roles")],
           !isPast && caller.can("core.audit.read") && [`${page}/decisions`, t("Decisions")],

@@ -1,161 +1,189 @@
-// Shares an object with people and groups: a role that fits it, an end, who has access now, and its link.
+// The one dialog that shares: with whom, what, where and for how long. It asks for what its page leaves open.
 
 import { useState } from "react";
-import { isContainer } from "../../api/containers";
+import { namesContainer } from "../../api/containers";
 import { changeGrants } from "../../api/grants";
 import { objectReference } from "../../api/references";
 import type { CharterObject, GrantCreate, Schema } from "../../api/types";
 import { ChangeDialog, DialogButton } from "../../changes/Change";
 import { closeDialog } from "../../changes/Dialog";
-import { covers, isCore, useSharingOptions } from "../../components/catalog";
-import { ChoiceField, chosenOf, type Described, NAMED_MAX, permissionsText } from "../../components/ChoiceField";
-import { useRecipients } from "../../components/choices";
+import { usePermissions, useSharingOptions } from "../../components/catalog";
+import { permissionChoices, useRecipients, useRoles, useScopes } from "../../components/choices";
 import { Copy } from "../../components/Copy";
-import type { Values } from "../../components/form";
-import { endOf, LengthFields, NO_END } from "../../components/lengths";
-import { objectPage, objectPath, subjectName } from "../../components/names";
-import { ManyPickerField } from "../../components/PickerField";
-import { Failure, Loading, Note } from "../../components/states";
-import { list } from "../../i18n/format";
+import { useObject } from "../../components/filters";
+import { Field, SelectField, type Values } from "../../components/form";
+import { reaches } from "../../components/grantWords";
+import { endOf, LengthPills, NO_END } from "../../components/lengths";
+import { objectPage, objectPath, scopeName, subjectName } from "../../components/names";
+import { ManyPickerField, PickerField } from "../../components/PickerField";
+import { PillsField } from "../../components/PillsField";
+import { useRolesOn } from "../../components/roleChoices";
+import { CantSeeWarning } from "../../components/seeing";
+import { current, Failure, Loading, Note } from "../../components/states";
+import { fromLocalInput, list } from "../../i18n/format";
 import { t } from "../../i18n/texts";
 import { Link } from "../../shell/address";
 import { useCaller } from "../../shell/caller";
 import { HasAccess } from "./HasAccess";
+import { type Offer, useOffers } from "./offers";
 
-interface Offer extends Described {
-  /** One grant for each. */
-  contents: Pick<GrantCreate, "role" | "permissions">[];
+/** What the page says already. */
+interface Given {
+  subject?: string;
+  scope?: string;
+  role?: string;
 }
 
-/** Returns the roles that the caller may give, the smallest first. Each lets its holders see the object. */
-interface OfferedRole {
-  role: { name: string };
-  gives: { description: string }[];
+/** The most roles that are offered at once. The others are searched under "Another role". */
+const OFFERS_SHOWN = 8;
+const OTHER_KINDS = [
+  { id: "role", name: t("Another role") },
+  { id: "allow", name: t("One permission") },
+  { id: "deny", name: t("Deny one permission") },
+];
+
+/** Returns the id of the chosen offer or other kind. Until the user has chosen, that is the first. */
+function kindOf(offers: Offer[], { kind }: Values): string {
+  const all = [...offers, ...OTHER_KINDS];
+  return (all.find((it) => it.id === kind) ?? all[0])?.id ?? "";
 }
 
-/** Names what a role gives. If a smaller role would begin with the same words, it names what this role adds. */
-function roleText(gives: OfferedRole["gives"], smaller: OfferedRole[]): string {
-  const namesOf = (permissions: OfferedRole["gives"]) => permissions.map((it) => it.description);
-  const names = namesOf(gives);
-  const beginning = (texts: string[]) => texts.slice(0, NAMED_MAX).join();
-  const alike = smaller.findLast((other) => {
-    const others = namesOf(other.gives);
-    return (
-      others.length > NAMED_MAX && beginning(others) === beginning(names) && others.every((it) => names.includes(it))
-    );
-  });
-  if (!alike) return permissionsText(names);
-  const role = alike.role.name;
-  const added = names.filter((name) => !namesOf(alike.gives).includes(name));
-  if (added.length === 0) return t("Here, it gives the same as {role} today", { role });
-  return t("All that {role} gives, and: {permissions}", { role, permissions: permissionsText(added) });
+function RoleField({ object }: { object?: CharterObject }) {
+  function useChoices(text: string) {
+    const onObject = useRolesOn(object, text);
+    const platformWide = useRoles(text, "global", object);
+    return object ? onObject : platformWide;
+  }
+  return <PickerField name="content" label={t("Role")} useChoices={useChoices} isNeeded />;
 }
 
-function useOffers(object: CharterObject) {
-  const query = useSharingOptions(object);
-  const types = useCaller().object_types ?? [];
-  const read = types.find((type) => type.name === object.type)?.read ?? "";
-  const permissions = (query.data?.permissions ?? []).toSorted((a, b) => Number(isCore(a.key)) - Number(isCore(b.key)));
-  const seeing = permissions.filter((it) => it.key === read);
-  const toSee = seeing.map(({ key }) => ({ permissions: [key] }));
-  // The built-in roles are for running Charter itself, whatever their names suggest.
-  const roles = (query.data?.roles ?? [])
-    .filter((role) => !role.seeded)
-    .map((role) => ({ role, gives: permissions.filter(({ key }) => role.permissions.some((it) => covers(it, key))) }))
-    .toSorted((a, b) => a.gives.length - b.gives.length || a.role.name.localeCompare(b.role.name));
-  const offers: Offer[] = roles.map(({ role, gives }, index) => {
-    const includesSeeing = gives.some((it) => it.key === read);
-    const names = gives.map((it) => it.description);
-    const named = roleText(gives, roles.slice(0, index));
-    return {
-      id: role.id,
-      name: role.name,
-      about:
-        includesSeeing || seeing.length === 0
-          ? named
-          : t("{permissions}. A second grant lets them see it.", { permissions: named }),
-      permissions: names,
-      contents: [{ role: role.id }, ...(includesSeeing ? [] : toSee)],
-    };
-  });
-  // A folder would look empty without the permissions to see what applications keep in it.
-  const isOfContents = (key: string) => isContainer(object) && !isCore(key) && types.some((type) => type.read === key);
-  const reading = permissions.filter(({ key }) => key === read || isOfContents(key));
-  const onlySee = {
-    id: "see",
-    name: t("Only see it"),
-    about: permissionsText(reading.map((it) => it.description)),
-    contents: [{ permissions: reading.map((it) => it.key) }],
-  };
-  return { query, offers: seeing.length > 0 ? [onlySee, ...offers] : offers, hasRoles: offers.length > 0 };
+function PermissionField({ object }: { object?: CharterObject }) {
+  const grantable = useSharingOptions(object).data?.permissions;
+  const permissions = usePermissions(object).choices.filter(
+    ({ key }) => grantable?.some((it) => it.key === key) ?? true,
+  );
+  return (
+    <PickerField
+      name="content"
+      label={t("Permission")}
+      useChoices={(text) => permissionChoices(permissions, text)}
+      isNeeded
+    />
+  );
 }
 
-function ShareDialog({ object }: { object: CharterObject }) {
-  const [start] = useState(Date.now);
+function ContentFields({ object, values }: { object?: CharterObject; values: Values }) {
   const { query, offers, hasRoles } = useOffers(object);
   const caller = useCaller();
+  if (object && !query.data) return query.error ? <Failure error={query.error} /> : <Loading />;
+  const shown = offers.slice(0, OFFERS_SHOWN);
+  const kind = kindOf(shown, values);
+  const hint = shown.find((it) => it.id === kind)?.about;
+  const [subject] = values.subject?.split("\n") ?? [];
+  return (
+    <>
+      <PillsField name="kind" label={t("What")} options={[...shown, ...OTHER_KINDS]} chosen={kind} hint={hint} />
+      {kind === "role" && <RoleField object={object} />}
+      {kind === "role" && query.data?.more && <p className="small">{t("More roles fit than are listed.")}</p>}
+      {(kind === "allow" || kind === "deny") && <PermissionField object={object} />}
+      {kind !== "deny" && object && subject && values.content && (
+        <CantSeeWarning object={object} subject={subject} content={values.content} />
+      )}
+      {object && !hasRoles && (
+        <Note>
+          {t("No role fits here that you may give.")}{" "}
+          {caller.can("core.role.create") && (
+            <Link to="/roles" onClick={closeDialog}>
+              {t("Create a role")}
+            </Link>
+          )}
+        </Note>
+      )}
+    </>
+  );
+}
+
+function contentsOf(offers: Offer[], values: Values): Pick<GrantCreate, "role" | "permissions" | "effect">[] {
+  const kind = kindOf(offers, values);
+  const { content } = values;
+  const offered = offers.find((it) => it.id === kind)?.contents;
+  if (offered || !content) return offered ?? [];
+  return [kind === "role" ? { role: content } : { permissions: [content], effect: kind === "deny" ? "deny" : "allow" }];
+}
+
+function doneText({ issued }: Schema<"GrantBatchResponse">): string {
+  const names = list([...new Set(issued.map((grant) => subjectName(grant.subject)))]);
+  const [first] = issued;
+  if (first?.effect === "deny") return t("The deny for {names} is set.", { names });
+  const object = first?.scope.kind === "object" ? first.scope.object.name : scopeName({ kind: "global" });
+  return t("Shared {object} with {names}.", { object, names });
+}
+
+function CurrentAccess({ object }: { object: CharterObject }) {
+  return (
+    <>
+      {useCaller().can("core.grant.read", object) && <HasAccess object={object} />}
+      <div className="share-link">
+        <p className="small">{t("The link gives no access. A person without access can use it to ask.")}</p>
+        <Copy label={t("Link")} text={new URL(`#${objectPage(object)}`, document.baseURI).href} />
+      </div>
+    </>
+  );
+}
+
+function ShareDialog({ given, object: ofPage }: { given: Given; object?: CharterObject }) {
+  const [start] = useState(Date.now);
+  const [scope, setScope] = useState(given.scope);
+  const found = current(useObject(ofPage ? undefined : scope));
+  const object = ofPage ?? found;
+  const types = useCaller().object_types;
+  const offered = useOffers(object);
+  const offers = offered.offers.slice(0, OFFERS_SHOWN);
+  const isScopeKnown = scope === "global" || (!!scope && !!object);
   const useChoices = (text: string) => useRecipients(text, object);
-  const page = objectPage(object);
-  const grantsOf = (values: Values<"subject">): GrantCreate[] => {
-    const terms = { scope: objectReference(object), expires_at: endOf(values, start) };
-    const contents = chosenOf(offers, values.role)?.contents ?? [];
-    return values.subject
-      .split("\n")
-      .flatMap((subject) => contents.map((content) => ({ subject, ...content, ...terms })));
-  };
-  const sharedText = ({ issued }: Schema<"GrantBatchResponse">) => {
-    const names = [...new Set(issued.map((grant) => subjectName(grant.subject)))];
-    return t("Shared {object} with {names}.", { object: object.name, names: list(names) });
+  const grantsOf = (values: Values<"subject" | "scope">): GrantCreate[] => {
+    const not_before = fromLocalInput(values.not_before);
+    const terms = {
+      scope: values.scope,
+      not_before,
+      expires_at: endOf(values, not_before ? Date.parse(not_before) : start),
+      affects: namesContainer(scope, types) ? (values.affects as Schema<"Affects">) : undefined,
+    };
+    const contents = given.role ? [{ role: given.role }] : contentsOf(offers, values);
+    return values.subject.split("\n").flatMap((subject) => contents.map((it) => ({ subject, ...it, ...terms })));
   };
   return (
     <ChangeDialog
-      title={t("Share {object}", { object: object.name })}
-      submit={t("Share")}
-      about={objectPath(object) && t("{type} in {folder}", { type: object.type, folder: objectPath(object) })}
-      done={sharedText}
+      title={ofPage ? t("Share {object}", { object: ofPage.name }) : t("Add a grant")}
+      submit={({ kind }) => (kind === "deny" ? t("Deny") : t("Share"))}
+      about={ofPage && objectPath(ofPage) && t("{type} in {folder}", { type: ofPage.type, folder: objectPath(ofPage) })}
+      done={doneText}
       object={object}
-      isWide
-      withoutReason
-      required={["subject"]}
-      initial={{ length: NO_END }}
+      required={["subject", "scope"]}
+      initial={{ subject: given.subject, scope: given.scope, length: NO_END, affects: "all" }}
       fields={(values) => (
         <>
-          <ManyPickerField name="subject" label={t("People or groups")} useChoices={useChoices} />
-          {!query.data && (query.error ? <Failure error={query.error} /> : <Loading />)}
-          {query.data?.more && <p className="small">{t("More roles fit than are listed.")}</p>}
-          {offers.length > 0 && <ChoiceField name="role" label={t("Role")} choices={offers} />}
-          {query.data && !hasRoles && (
-            <Note>
-              {t("No role fits here that you may give.")}{" "}
-              {caller.can("core.role.create") && (
-                <Link to="/roles" onClick={closeDialog}>
-                  {t("Create a role")}
-                </Link>
+          {!given.subject && <ManyPickerField name="subject" label={t("People or groups")} useChoices={useChoices} />}
+          {!given.scope && <PickerField name="scope" label={t("Where")} useChoices={useScopes} onChoose={setScope} />}
+          {!given.role && isScopeKnown && <ContentFields key={scope} object={object} values={values} />}
+          <LengthPills values={values} start={Date.parse(values.not_before ?? "") || start} />
+          <details className="more-fields">
+            <summary>{t("More options")}</summary>
+            <div className="pair">
+              <Field name="not_before" type="datetime-local" label={t("Begins")} />
+              {namesContainer(scope, types) && (
+                <SelectField name="affects" label={t("Applies to")} options={reaches()} />
               )}
-            </Note>
-          )}
-          <LengthFields values={values} start={start} />
+            </div>
+          </details>
         </>
       )}
       request={(values) => {
-        const grants = grantsOf(values);
+        const grants = isScopeKnown && !offered.query.isLoading ? grantsOf(values) : [];
         return grants.length > 0 ? changeGrants(grants, []).request : undefined;
       }}
       inverse={changeGrants([], []).inverse}
-      footer={
-        <>
-          {caller.can("core.grant.read", object) && <HasAccess object={object} />}
-          <div className="share-link">
-            <p className="small">{t("The link gives no access. A person without access can use it to ask.")}</p>
-            <Copy label={t("Link")} text={new URL(`#${page}`, document.baseURI).href} />
-            {caller.can("core.grant.read", object) && (
-              <Link to={`${page}/sharing`} onClick={closeDialog}>
-                {t("Advanced: single permissions and denies")}
-              </Link>
-            )}
-          </div>
-        </>
-      }
+      footer={ofPage && <CurrentAccess object={ofPage} />}
     />
   );
 }
@@ -164,7 +192,18 @@ export function Share({ object }: { object: CharterObject }) {
   return (
     useCaller().can("core.grant.manage", object) && (
       <DialogButton label={t("Share")} main>
-        <ShareDialog object={object} />
+        <ShareDialog given={{ scope: objectReference(object) }} object={object} />
+      </DialogButton>
+    )
+  );
+}
+
+/** Opens the dialog from the page of a person, a group, a role or the platform. */
+export function AddGrant({ given }: { given: Given }) {
+  return (
+    useCaller().can("core.grant.manage") && (
+      <DialogButton label={t("Add a grant")}>
+        <ShareDialog given={given} />
       </DialogButton>
     )
   );

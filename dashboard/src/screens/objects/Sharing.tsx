@@ -7,7 +7,7 @@ import type { CharterObject, Grant } from "../../api/types";
 import { usePermissions } from "../../components/catalog";
 import { useRecipients } from "../../components/choices";
 import { EligibleAccess } from "../../components/eligibilities";
-import { AddGrant, Grants } from "../../components/grants";
+import { Grants } from "../../components/grants";
 import { DenyMark } from "../../components/grantWords";
 import { Icon } from "../../components/Icon";
 import { Section } from "../../components/layout";
@@ -131,7 +131,6 @@ export function Sharing({ object }: { object: CharterObject }) {
                     ? t("Their grants on {object}", { object: object.name })
                     : t("Grants on {object}", { object: object.name })
                 }
-                actions={<AddGrant given={{ scope, subject }} object={object} />}
               >
                 <Grants
                   key={subject}

@@ -1,4 +1,4 @@
-// For operators: projections, long operations, backups, servers and the stream.
+// For operators: health, backups and other long operations, servers, the stream and projections.
 
 import { post } from "../../api/requests";
 import type { Schema } from "../../api/types";
@@ -9,6 +9,7 @@ import { asSentence, Loaded, Note } from "../../components/states";
 import { duration, shortTime } from "../../i18n/format";
 import { t } from "../../i18n/texts";
 import { useCaller } from "../../shell/caller";
+import { Health } from "./Health";
 import { useOperations, useProjections, useServers, useStream } from "./status";
 import { SystemHeading } from "./SystemHeading";
 
@@ -30,6 +31,13 @@ const OPERATION_STATES: Partial<Record<string, string>> = {
   cancelled: t("Cancelled"),
   done: t("Done"),
   failed: t("Failed"),
+};
+
+const OPERATION_KINDS: Partial<Record<string, string>> = {
+  backup: t("Backup"),
+  "projection.rebuild": t("Rebuilding a projection"),
+  "projection.switch": t("Switching to new tables"),
+  "projection.rollback": t("Returning to earlier tables"),
 };
 
 const faultOf = (projection: Projection) => projection.generations.find((generation) => generation.error)?.error;
@@ -117,7 +125,7 @@ function Progress({ operation }: { operation: Operation }) {
       {state === "running" && (
         <progress aria-label={detail} max={total || undefined} value={done < total ? done : undefined} />
       )}
-      <small>{detail}</small>
+      {(state !== "done" || operation.kind === "backup") && <small>{detail}</small>}
     </>
   );
 }
@@ -185,7 +193,7 @@ function Operations() {
                 head: t("Operation"),
                 cell: (it) => (
                   <>
-                    {it.kind}
+                    {OPERATION_KINDS[it.kind] ?? it.kind}
                     <small className="key">{it.target}</small>
                   </>
                 ),
@@ -216,6 +224,29 @@ export function System() {
   return (
     <>
       <SystemHeading title={t("System")} />
+      <Health />
+      <Operations />
+      <Section title={t("Servers")}>
+        <Loaded query={useServers()}>
+          {({ items }) => (
+            <Table
+              label={t("Servers")}
+              rows={items}
+              rowKey={(it) => it.id}
+              empty={t("No server has reported yet.")}
+              columns={[
+                { head: t("Server"), cell: (it) => <code>{it.id}</code> },
+                { head: t("Version"), cell: (it) => it.build },
+                { head: t("Began"), cell: (it) => shortTime(it.started_at) },
+                { head: t("Last event"), cell: (it) => it.version },
+              ]}
+            />
+          )}
+        </Loaded>
+      </Section>
+      <Section title={t("Stream on NATS")}>
+        {stream && <Note icon={stream.isSetUp ? (stream.isHealthy ? "ok" : "warn") : undefined}>{stream.text}</Note>}
+      </Section>
       <Section title={t("Projections")}>
         <Loaded query={useProjections()}>
           {({ items }) => (
@@ -246,28 +277,6 @@ export function System() {
             />
           )}
         </Loaded>
-      </Section>
-      <Operations />
-      <Section title={t("Servers")}>
-        <Loaded query={useServers()}>
-          {({ items }) => (
-            <Table
-              label={t("Servers")}
-              rows={items}
-              rowKey={(it) => it.id}
-              empty={t("No server has reported yet.")}
-              columns={[
-                { head: t("Server"), cell: (it) => <code>{it.id}</code> },
-                { head: t("Version"), cell: (it) => it.build },
-                { head: t("Began"), cell: (it) => shortTime(it.started_at) },
-                { head: t("Last event"), cell: (it) => it.version },
-              ]}
-            />
-          )}
-        </Loaded>
-      </Section>
-      <Section title={t("Stream on NATS")}>
-        {stream && <Note icon={stream.isSetUp ? (stream.isHealthy ? "ok" : "warn") : undefined}>{stream.text}</Note>}
       </Section>
     </>
   );

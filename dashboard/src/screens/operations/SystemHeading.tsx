@@ -5,13 +5,11 @@ import { Heading, Tabs } from "../../components/layout";
 import { t } from "../../i18n/texts";
 import { useCaller } from "../../shell/caller";
 import { useSeesDeploys } from "../apps/app";
-import { useAgents, useModules } from "./status";
 
 export function SystemHeading({ title, children }: { title: string; children?: ReactNode }) {
   const caller = useCaller();
-  const hasAgents = !!useAgents().data?.items.length;
-  const hasModules = !!useModules().data?.items.length;
-  const showsAgents = caller.can("core.agent.read") && (hasAgents || hasModules);
+  // An agent runs modules, so the first agent is enrolled once there is a module.
+  const showsAgents = caller.can("core.agent.read") && (caller.uses("agents") || caller.uses("modules"));
   const seesDeploys = useSeesDeploys();
   return (
     <>

@@ -1,22 +1,21 @@
-// The list of groups, and one group with its members and grants.
+// The list of groups, and the page of one group.
 
 import { usePages, useRead } from "../../api/queries";
-import { get, patch, post, put, remove } from "../../api/requests";
-import type { Schema, UserRef } from "../../api/types";
+import { get, patch, post, remove } from "../../api/requests";
+import type { Schema } from "../../api/types";
 import { Change } from "../../changes/Change";
 import { Field, SlugField, slugOf } from "../../components/form";
-import { AddGrant, Grants } from "../../components/grants";
-import { type Column, Heading, PagedTable, Resource, Section, Tabs } from "../../components/layout";
+import { Heading, PagedTable, Resource, Tabs } from "../../components/layout";
 import { ListExport } from "../../components/ListExport";
 import type { FileColumns } from "../../components/reportColumns";
-import { GroupLink, ownGroupName, isBuiltIn, UserLink, userName } from "../../components/names";
+import { GroupLink, ownGroupName, isBuiltIn } from "../../components/names";
 import { t } from "../../i18n/texts";
 import { Link, useGoTo, useMoment, useSegments } from "../../shell/address";
 import { useCaller } from "../../shell/caller";
 import { AuditList } from "../history/AuditList";
 import { homePage, localSlug, slugIn, useManagement } from "../homes/home";
-import { AddMembers, RemoveMembers } from "./memberships";
-import { UserList } from "./UserList";
+import { Members } from "./group/Members";
+import { WhatJoiningGives } from "./group/WhatJoiningGives";
 import { PeopleHeading, useSearchField } from "./Users";
 
 type Group = Schema<"Group">;
@@ -88,77 +87,6 @@ export function Groups() {
   );
 }
 
-export function RemoveMember({ group, user, of }: { group: Schema<"GroupRef">; user: UserRef; of: string }) {
-  const path = { id: group.id, user: user.id };
-  return (
-    <Change
-      label={t("Remove")}
-      of={of}
-      title={t("Remove {user} from {group}", { user: userName(user), group: group.name })}
-      done={t("The member is removed.")}
-      request={() => remove("/groups/{id}/members/{user}", { path })}
-      inverse={() => put("/groups/{id}/members/{user}", { path })}
-    />
-  );
-}
-
-/** The members for callers who may not search users, and in the past. */
-function PlainMembers({ group, actions }: { group: Group; actions: Column<UserRef> | false }) {
-  const as_of = useMoment();
-  const query = usePages((cursor) => get("/groups/{id}/members", { path: { id: group.id }, query: { as_of, cursor } }));
-  const name = (user: UserRef) => (
-    <>
-      <UserLink user={user} /> {user.deleted && <span className="quiet">{t("Deleted")}</span>}
-      <small className="key">{user.username}</small>
-    </>
-  );
-  return (
-    <PagedTable
-      label={t("Members")}
-      query={query}
-      rowKey={(user) => user.id}
-      empty={t("The group has no member yet.")}
-      columns={[{ head: t("Name"), cell: name }, actions]}
-    />
-  );
-}
-
-function Members({ group }: { group: Group }) {
-  const caller = useCaller();
-  const maySearch = useMoment() === undefined && caller.can("core.user.read") && caller.can("core.group.read");
-  const mayManage = useManagement(group.home).can("core.group.manage") && !isBuiltIn(group);
-  const subject = `group:${group.id}`;
-  const actions = mayManage && {
-    head: t("Actions"),
-    actions: true,
-    cell: (user: UserRef) => <RemoveMember group={group} user={user} of={userName(user)} />,
-  };
-  return (
-    <>
-      <Section title={t("Grants")} actions={<AddGrant given={{ subject }} />}>
-        <Grants filter={{ subject }} empty={t("The group has no grant that you may see.")} />
-      </Section>
-      <Section
-        title={t("{count} member|{count} members", { count: group.members })}
-        actions={mayManage && <AddMembers group={group} />}
-      >
-        {maySearch ? (
-          <UserList
-            key={group.id}
-            label={t("Members")}
-            given={{ group: group.id }}
-            empty={t("The group has no member yet.")}
-            columns={[actions]}
-            actions={mayManage && ((users, onDone) => <RemoveMembers group={group} users={users} onDone={onDone} />)}
-          />
-        ) : (
-          <PlainMembers group={group} actions={actions} />
-        )}
-      </Section>
-    </>
-  );
-}
-
 function GroupActions({ group: { id, name, slug, home, changed_at: version } }: { group: Group }) {
   const caller = useManagement(home);
   const goTo = useGoTo();
@@ -200,7 +128,10 @@ export function GroupPage() {
   const as_of = useMoment();
   const page = `/groups/${encodeURIComponent(id)}`;
   return (
-    <Resource title={t("Group")} query={useRead(get("/groups/{id}", { path: { id }, query: { as_of } }))}>
+    <Resource
+      title={t("Group")}
+      query={useRead(get("/groups/{id}", { path: { id }, query: { as_of, details: "true" } }))}
+    >
       {(group) => (
         <>
           <Heading
@@ -221,9 +152,16 @@ export function GroupPage() {
           </Heading>
           <Tabs
             label={ownGroupName(group)}
-            tabs={[[page, t("Members and grants")], caller.can("core.audit.read") && [`${page}/history`, t("History")]]}
+            tabs={[[page, t("Overview")], caller.can("core.audit.read") && [`${page}/history`, t("History")]]}
           />
-          {tab === "history" ? <AuditList filter={{ subject: `group:${group.id}` }} /> : <Members group={group} />}
+          {tab === "history" ? (
+            <AuditList filter={{ subject: `group:${group.id}` }} />
+          ) : (
+            <>
+              {group.gives && <WhatJoiningGives group={group} gives={group.gives} />}
+              <Members group={group} />
+            </>
+          )}
         </>
       )}
     </Resource>

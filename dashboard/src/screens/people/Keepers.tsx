@@ -59,8 +59,8 @@ export function Keepers({ user, mayEdit }: { user: User; mayEdit: boolean }) {
   );
   const sentences = [
     names.length > 0
-      ? t("These users have opened the account, and may be able to use it: {names}.", { names: names.join(", ") })
-      : t("No other user has opened the account."),
+      ? t("These users may be able to sign in as {name}: {names}.", { name: userName(user), names: names.join(", ") })
+      : t("No other user has set a way to sign in as {name}.", { name: userName(user) }),
     user.keepers.some((keeper) => !keeper.trusted) &&
       t("The account needs a handover before it gets a privileged permission."),
   ];

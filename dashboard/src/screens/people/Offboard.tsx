@@ -4,17 +4,19 @@ import { useRead } from "../../api/queries";
 import { get, post } from "../../api/requests";
 import type { Schema, User } from "../../api/types";
 import { Change, ChangeDialog, DialogButton } from "../../changes/Change";
+import { few } from "../../changes/summaryWords";
 import { useUsers } from "../../components/choices";
 import { CheckField } from "../../components/form";
-import { Facts } from "../../components/layout";
 import { groupName, objectName, userName } from "../../components/names";
 import { PickerField } from "../../components/PickerField";
 import { Loaded } from "../../components/states";
 import { t } from "../../i18n/texts";
 import { useCaller } from "../../shell/caller";
-import { COPY_HINT } from "./FirstAccess";
 
-const OBJECTS_NAMED = 3;
+const OBJECTS_NAMED = 2;
+const COPY_HINT = t(
+  "This copies their groups and their own grants, including denies and end dates. It does not copy what they own or have asked for.",
+);
 
 export function SameAccessAs({ user }: { user: User }) {
   const caller = useCaller();
@@ -35,31 +37,30 @@ export function SameAccessAs({ user }: { user: User }) {
   );
 }
 
-function objectsText({ owns_objects, object_count, objects }: Schema<"Belongings">): string | false {
-  if (object_count === 0) return owns_objects && t("Some that you may not see");
-  const names = objects.slice(0, OBJECTS_NAMED).map(objectName).join("; ");
-  const count = object_count - OBJECTS_NAMED;
-  return count > 0 ? t("{permissions}, and {count} more", { permissions: names, count }) : names;
+function successorLabel({ object_count, objects }: Schema<"Belongings">): string {
+  if (object_count === 0) return t("New owner of their objects");
+  return t("New owner of {objects}", { objects: few(objects.map(objectName), object_count, OBJECTS_NAMED) });
 }
 
-function Belongings({ has }: { has: Schema<"Belongings"> }) {
-  const unknown = t("You may not see them.");
-  const issued = has.issued_tokens?.map((token) => `${token.name} (${userName(token.user)})`).join(", ");
-  return (
-    <Facts
-      facts={[
-        [t("They own"), objectsText(has)],
-        [t("Groups"), has.groups?.map(groupName).join(", ") ?? unknown],
-        [t("Groups that stay, because a ceiling binds them"), has.kept_groups?.map(groupName).join(", ")],
-        [t("Their own grants"), has.grant_count],
-        [t("What they may ask for"), has.eligibility_count],
-        [t("Tokens"), has.token_count ?? unknown],
-        [t("Tokens that they issued"), issued],
-        [t("Tokens for new agents"), has.bootstrap_tokens?.join(", ")],
-        [t("Accounts that they keep"), has.kept_accounts?.count],
-      ]}
-    />
-  );
+/** Says what an offboarding does or leaves that the preview does not show. */
+function Remarks({ has }: { has: Schema<"Belongings"> }) {
+  const count = has.kept_accounts?.count ?? 0;
+  const names = (all: string[] | undefined) => (all?.length ? { names: all.join(", ") } : undefined);
+  const kept = names(has.kept_groups?.map(groupName));
+  const issued = names(has.issued_tokens?.map((token) => `${token.name} (${userName(token.user)})`));
+  const forAgents = names(has.bootstrap_tokens);
+  const sentences = [
+    !!has.token_count && t("Their token ends.|Their {count} tokens end.", { count: has.token_count }),
+    issued && t("They issued these tokens for other accounts: {names}.", issued),
+    forAgents && t("Their tokens for these new agents end: {names}.", forAgents),
+    kept && t("They stay in these groups, because a ceiling restricts the members: {names}.", kept),
+    count > 0 &&
+      t(
+        "They may still be able to sign in to {count} other account.|They may still be able to sign in to {count} other accounts.",
+        { count },
+      ),
+  ];
+  return sentences.filter(Boolean).join(" ");
 }
 
 function OffboardDialog({ user }: { user: User }) {
@@ -71,16 +72,14 @@ function OffboardDialog({ user }: { user: User }) {
     <ChangeDialog
       title={t("Offboard {name}", { name: userName(user) })}
       submit={t("Offboard")}
-      isWide
       about={
         <>
-          {user.status === "invited"
-            ? t("Their invitation is withdrawn, and the account is deleted with all that it has.")
-            : t("The account stops working at once, and loses all that it has.")}
-          <Loaded query={query}>{(belongings) => <Belongings has={belongings} />}</Loaded>
+          {user.status === "invited" &&
+            t("Their invitation is withdrawn, and the account is deleted with all that it has.")}{" "}
+          <Loaded query={query}>{(belongings) => <Remarks has={belongings} />}</Loaded>
         </>
       }
-      done={t("They are offboarded.")}
+      done={() => t("{name} is offboarded.", { name: userName(user) })}
       ifRefused={{
         submit: t("Take away what I can"),
         about: t("You can still suspend them and remove them from their groups, as far as your permissions allow."),
@@ -88,9 +87,7 @@ function OffboardDialog({ user }: { user: User }) {
       required={has?.owns_objects ? ["successor"] : []}
       fields={
         <>
-          {has?.owns_objects && (
-            <PickerField name="successor" label={t("New owner of their objects")} useChoices={useUsers} />
-          )}
+          {has?.owns_objects && <PickerField name="successor" label={successorLabel(has)} useChoices={useUsers} />}
           {mayDelete && <CheckField name="delete" label={t("Delete the account in 30 days")} />}
           {!!has?.issued_tokens?.length && (
             <CheckField
@@ -115,7 +112,7 @@ function OffboardDialog({ user }: { user: User }) {
 export function Offboard({ user }: { user: User }) {
   const caller = useCaller();
   const needed = user.status === "invited" ? "core.user.delete" : "core.user.suspend";
-  const mayOffboard = caller.can(needed) && user.id !== caller.user.id && user.status !== "erased";
+  const mayOffboard = caller.can(needed) && user.id !== caller.user.id && user.status !== "erased" && !user.has_left;
   return (
     mayOffboard && (
       <DialogButton label={t("Offboard")}>

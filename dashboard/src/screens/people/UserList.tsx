@@ -29,7 +29,6 @@ export const statusName = ({ status, has_left }: User) =>
 /** Which users a list is about, whatever the address says. */
 interface Given {
   kind?: User["kind"];
-  group?: string;
 }
 
 /** Returns the filters of the address as parameters of the API. */
@@ -57,7 +56,7 @@ function GroupFilter() {
   );
 }
 
-function Filters({ given }: { given: Given }) {
+function Filters() {
   const [{ q, status = "", administrator }, setAddress] = useAddress();
   const mayReadGroups = useCaller().can("core.group.read");
   return (
@@ -73,7 +72,7 @@ function Filters({ given }: { given: Given }) {
           ))}
         </select>
       </label>
-      {mayReadGroups && !given.group && <GroupFilter />}
+      {mayReadGroups && <GroupFilter />}
       <label className="tick">
         <input
           type="checkbox"
@@ -114,10 +113,10 @@ export function UserList({ label, given, empty, columns, actions }: UserListProp
   const unselected = shown.filter((user) => !isSelected(user));
   const total = query.data?.pages[0]?.total ?? 0;
   const maySelect = !as_of && actions !== false;
-  const isFiltered = [filter.q, filter.status, filter.administrator, !given.group && filter.group].some(Boolean);
+  const isFiltered = [filter.q, filter.status, filter.administrator, filter.group].some(Boolean);
   return (
     <>
-      {!as_of && <Filters given={given} />}
+      {!as_of && <Filters />}
       <div className="actions selection">
         {total > 0 && <span className="small">{t("{shown} of {total}", { shown: shown.length, total })}</span>}
         {maySelect && unselected.length > 0 && (

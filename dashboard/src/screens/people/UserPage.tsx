@@ -11,19 +11,20 @@ import { origin, State } from "../../components/decisions";
 import { EligibilityTable } from "../../components/eligibilities";
 import { PermissionFilter, ScopeFilter, useObject } from "../../components/filters";
 import { PickerField } from "../../components/PickerField";
-import { AddGrant, Grants } from "../../components/grants";
+import { Grants } from "../../components/grants";
 import { Heading, Resource, Section, Table, Tabs } from "../../components/layout";
 import { GroupLink, isBuiltIn, PermissionKey, ScopeLink, userName } from "../../components/names";
 import { current, Loaded, More, NoPermission, Note } from "../../components/states";
 import { t } from "../../i18n/texts";
 import { address, Link, useAddress, useMoment, useSegments } from "../../shell/address";
 import { useCaller } from "../../shell/caller";
+import { AddGrant } from "../objects/Share";
 import { DecisionList } from "../decisions/Decisions";
 import { AuditList } from "../history/AuditList";
 import { GroupGrants, OwnedObjects, ReportExport } from "./AccessReport";
 import { ConnectService } from "./ConnectService";
-import { RemoveMember } from "./Groups";
 import { StillKept } from "./Keepers";
+import { RemoveMember } from "./memberships";
 import { Offboard, SameAccessAs } from "./Offboard";
 import { Sessions } from "./Sessions";
 import { SignIns } from "./SignIns";
@@ -186,12 +187,12 @@ function Permissions({ user }: { user: User }) {
   return (
     <>
       <Section
-        title={t("Each permission on one scope")}
+        title={t("Check a place")}
         actions={
           <ScopeFilter
             inline
             label={t("Where")}
-            placeholder={t("a scope")}
+            placeholder={t("an object")}
             value={scope}
             onChange={(object) => setAddress({ object })}
           />

@@ -1,21 +1,20 @@
 // The lists of people, services and invitations.
 
 import type { ReactNode } from "react";
-import { usePages } from "../../api/queries";
+import { usePages, useRead } from "../../api/queries";
 import { get, post, remove } from "../../api/requests";
 import type { Schema, User } from "../../api/types";
 import { Change } from "../../changes/Change";
 import { Field, SearchBox, slugOf, suggestSlug } from "../../components/form";
 import { useSettled } from "../../components/hooks";
 import { Heading, PagedTable, Section, Tabs } from "../../components/layout";
-import { UserLink, userName } from "../../components/names";
+import { isBuiltIn, UserLink, userName } from "../../components/names";
 import { shortTime } from "../../i18n/format";
 import { t } from "../../i18n/texts";
 import { useAddress, useGoTo, useMoment } from "../../shell/address";
 import { useCaller } from "../../shell/caller";
-import { AddToGroup } from "./memberships";
-import { FirstAccessFields, firstAccessOf } from "./FirstAccess";
-import { InviteMany } from "./InviteMany";
+import { AddPeople } from "./add/AddPeople";
+import { AddToGroup, RemoveMembers } from "./memberships";
 import { linkToPassOn } from "./links";
 import { SignEveryoneOut } from "./Sessions";
 import { UserList } from "./UserList";
@@ -67,49 +66,14 @@ export function UsernameField({ name }: { name?: string }) {
   );
 }
 
-function Invite() {
-  return (
-    <Change
-      label={t("Invite")}
-      main
-      title={t("Invite a person")}
-      about={t("They choose their own password. You can give them access before they accept.")}
-      done={t("The invitation is made.")}
-      required={["display_name"]}
-      fields={({ display_name }) => (
-        <>
-          <Field name="display_name" label={t("Full name")} />
-          <UsernameField name={display_name} />
-          <Field
-            name="email"
-            type="email"
-            label={t("E-mail address")}
-            hint={t("Without an address or a mail server, you get a link to pass on.")}
-          />
-          <FirstAccessFields />
-        </>
-      )}
-      request={({ display_name, username = slugOf(display_name), email, ...values }) =>
-        post("/invitations", { body: { username, display_name, email, ...firstAccessOf(values) } })
-      }
-      secret={(invitation) => linkToPassOn("invitation", invitation)}
-    />
-  );
-}
-
-function NewUser({ kind }: { kind: User["kind"] }) {
+function NewService() {
   const goTo = useGoTo();
-  const label = kind === "service" ? t("New service") : t("New person");
   return (
     <Change
-      label={label}
-      title={label}
+      label={t("New service")}
+      title={t("New service")}
       submit={t("Create")}
-      about={
-        kind === "service"
-          ? t("A service is the account of a program. It calls the API with tokens.")
-          : t("The account is active at once, and has no password yet.")
-      }
+      about={t("A service is the account of a program. It calls the API with tokens.")}
       done={t("The account is created.")}
       required={["display_name"]}
       fields={({ display_name }) => (
@@ -119,7 +83,7 @@ function NewUser({ kind }: { kind: User["kind"] }) {
         </>
       )}
       request={({ display_name, username = slugOf(display_name) }) =>
-        post("/users", { body: { username, display_name, kind } })
+        post("/users", { body: { username, display_name, kind: "service" } })
       }
       onDone={(user) => goTo(`/people/${user.id}`)}
     />
@@ -132,13 +96,7 @@ export function People() {
   return (
     <>
       <PeopleHeading title={t("People")}>
-        {caller.can("core.user.create") && (
-          <>
-            <NewUser kind="person" />
-            <InviteMany />
-            <Invite />
-          </>
-        )}
+        <AddPeople />
       </PeopleHeading>
       <Users kind="person" />
       {caller.administrator && !isPast && (
@@ -152,7 +110,7 @@ export function People() {
 
 export function Services() {
   return (
-    <Section title={t("Services")} actions={useCaller().can("core.user.create") && <NewUser kind="service" />}>
+    <Section title={t("Services")} actions={useCaller().can("core.user.create") && <NewService />}>
       <Users kind="service" />
     </Section>
   );
@@ -160,6 +118,8 @@ export function Services() {
 
 function Users({ kind }: { kind: User["kind"] }) {
   const caller = useCaller();
+  const [{ group: id }] = useAddress();
+  const group = useRead(id !== undefined && get("/groups/{id}", { path: { id } })).data;
   return (
     <UserList
       label={kind === "person" ? t("People") : t("Services")}
@@ -172,7 +132,12 @@ function Users({ kind }: { kind: User["kind"] }) {
       actions={
         caller.can("core.group.manage") &&
         caller.can("core.group.read") &&
-        ((users, onDone) => <AddToGroup users={users} onDone={onDone} />)
+        ((users, onDone) => (
+          <>
+            <AddToGroup users={users} onDone={onDone} />
+            {group && !isBuiltIn(group) && <RemoveMembers group={group} users={users} onDone={onDone} />}
+          </>
+        ))
       }
     />
   );
@@ -215,12 +180,7 @@ export function Invitations() {
   return (
     <>
       <PeopleHeading title={t("Invitations")}>
-        {caller.can("core.user.create") && (
-          <>
-            <InviteMany />
-            <Invite />
-          </>
-        )}
+        <AddPeople />
       </PeopleHeading>
       <PagedTable
         label={t("Invitations")}

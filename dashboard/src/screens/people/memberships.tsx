@@ -1,8 +1,9 @@
-// Dialogs that change the groups of several users at once.
+// The dialogs that add users to groups and remove them.
 
+import { useRead } from "../../api/queries";
 import { objectReference } from "../../api/references";
-import { post, put } from "../../api/requests";
-import type { Schema, User } from "../../api/types";
+import { get, post, put, remove } from "../../api/requests";
+import type { Schema, User, UserRef } from "../../api/types";
 import { Change } from "../../changes/Change";
 import { useOrdinaryGroups, useUsers } from "../../components/choices";
 import { useObject } from "../../components/filters";
@@ -24,6 +25,11 @@ const idsOf = (users: User[]) => users.map((user) => user.id);
 /** A selection may hold users that the list no longer shows, so the dialog names all of them. */
 const namesOf = (users: User[]) => users.map(userName).join(", ");
 
+function directoryWarning({ gives }: Pick<Schema<"Group">, "gives">) {
+  const name = gives?.directory && userName(gives.directory);
+  return name && t("The directory {name} manages this group, and may reverse this change.", { name });
+}
+
 export function AddMembers({ group }: { group: Schema<"Group"> }) {
   const home = current(useObject(group.home && objectReference(group.home)));
   const mayShareHome = useCaller().can("core.grant.manage", home);
@@ -32,6 +38,8 @@ export function AddMembers({ group }: { group: Schema<"Group"> }) {
   return (
     <Change
       label={t("Add members")}
+      main={!group.gives?.directory}
+      about={directoryWarning(group)}
       title={t("Add members to {group}", { group: groupName(group) })}
       submit={t("Add")}
       done={t("The members are added.")}
@@ -76,4 +84,34 @@ export function RemoveMembers({ group, users, onDone }: Selection & { group: Sch
       onDone={onDone}
     />
   );
+}
+
+export function RemoveMember({
+  group,
+  user,
+  of,
+}: {
+  group: Schema<"GroupRef"> & Pick<Schema<"Group">, "gives">;
+  user: UserRef;
+  of: string;
+}) {
+  const path = { id: group.id, user: user.id };
+  return (
+    <Change
+      label={t("Remove")}
+      of={of}
+      title={t("Remove {user} from {group}", { user: userName(user), group: group.name })}
+      about={directoryWarning(group)}
+      done={t("The member is removed.")}
+      request={() => remove("/groups/{id}/members/{user}", { path })}
+      inverse={() => put("/groups/{id}/members/{user}", { path })}
+    />
+  );
+}
+
+/** Returns who added a user to a group, when and why, if the caller may know that. */
+export function useMembership(id: string, user: string | undefined) {
+  const mayRead = useCaller().canRead("core.group.read");
+  const query = useRead(mayRead && !!user && get("/groups/{id}/memberships", { path: { id }, query: { user } }));
+  return query.data?.items[0]?.origin;
 }

@@ -2,8 +2,6 @@
 
 import type { ReactNode } from "react";
 import { namesContainer } from "../../api/containers";
-import { parseReference } from "../../api/references";
-import { usePermissions } from "../../components/catalog";
 import { PermissionFilter, TimeFilter, UserFilter } from "../../components/filters";
 import { useNow } from "../../components/hooks";
 import { Icon } from "../../components/Icon";
@@ -12,19 +10,10 @@ import { useAddress } from "../../shell/address";
 import { useCaller } from "../../shell/caller";
 import { PastObjectFilter } from "../history/PastObjectFilter";
 import { namedSpan, OWN_SPAN, spanBetween, spanOptions } from "../history/span";
+import { useReadPermission } from "./readPermission";
 import { PRIVILEGED, type Question } from "./report";
 
 const USUAL_SPAN = "30d";
-
-/** Returns the permission to read an object. For a folder, it is the first permission to read what folders hold. */
-function useReadPermission(object: string | undefined): string | undefined {
-  const types = useCaller().object_types ?? [];
-  const { permissions, isLoading } = usePermissions();
-  if (!object?.includes(":") || isLoading) return undefined;
-  const { type } = parseReference(object);
-  const ofContents = permissions.find(({ key }) => !key.startsWith("core.") && types.some((it) => it.read === key));
-  return type === "folder" && ofContents ? ofContents.key : types.find((it) => it.name === type)?.read;
-}
 
 export function useQuestion() {
   const [{ start, user, object, from, to, ...chosen }] = useAddress();
@@ -82,6 +71,7 @@ function PermissionAndObject() {
       <PermissionFilter
         inline
         withWildcards
+        onlyOnObjects={object?.includes(":")}
         label={t("Permission")}
         placeholder={isOfUser ? t("any permission") : t("a permission")}
         value={permission}

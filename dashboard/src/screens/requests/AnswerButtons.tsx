@@ -11,6 +11,8 @@ import { t } from "../../i18n/texts";
 interface Props<Response> {
   /** What the notice names. */
   subject: string;
+  /** The notice after a yes, if the access begins with it. */
+  result?: string;
   save: ReturnType<typeof useSave<Response>>;
   overruling: ReturnType<typeof useOverruling>;
   /** Each is missing while that answer can't be given. */
@@ -20,9 +22,10 @@ interface Props<Response> {
   children: ReactNode;
 }
 
-export function AnswerButtons<Response>({ subject, save, overruling, approval, refusal, children }: Props<Response>) {
+export function AnswerButtons<Response>(props: Props<Response>) {
+  const { subject, result, save, overruling, approval, refusal, children } = props;
   const answer = async (request: ApiRequest<Response>, message: string, reason?: string) => {
-    notice.set({ message, subject, receipt: await save.mutateAsync({ request, reason }) });
+    notice.set({ message, subject, isWhole: message === result, receipt: await save.mutateAsync({ request, reason }) });
     await refresh();
   };
   // The mutation keeps its error, and the form shows it.
@@ -36,7 +39,7 @@ export function AnswerButtons<Response>({ subject, save, overruling, approval, r
         className="btn btn--main"
         aria-busy={save.isPending}
         disabled={!approval || overruling.isUnconfirmed}
-        onClick={() => send(approval, t("You approved the request."), overruling.recorded())}
+        onClick={() => send(approval, result ?? t("You approved the request."), overruling.recorded())}
       >
         {children}
       </button>

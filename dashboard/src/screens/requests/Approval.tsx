@@ -24,6 +24,8 @@ interface Terms {
 interface Props<Response> {
   /** What the notice names after the answer. */
   subject: string;
+  /** Who gets what by an approval. */
+  receiver: { user: string; role: string };
   /** The seconds that the requester asked for. They are missing for access without an end. */
   asked?: number;
   /** Whether the access begins only after this approval, such as with a further approval. */
@@ -58,6 +60,9 @@ export function Approval<Response>(props: Props<Response>) {
   // A request that is known to overrule a deny needs one confirmation, whichever length the approver then chooses.
   const overruling = useOverruling(props.overrulesDeny ? SOME_DENY : overruled);
   const end = seconds === undefined || startsLater ? undefined : fullTime(now + seconds * 1_000);
+  const result = end
+    ? t("{user} has {role} until {time}.", { ...props.receiver, time: end })
+    : t("{user} has {role}.", props.receiver);
   return (
     <>
       {overruled && <OverruledNote overruled={overruled} places={props.denyPlaces} />}
@@ -72,6 +77,7 @@ export function Approval<Response>(props: Props<Response>) {
             </Fields>
             <AnswerButtons
               subject={props.subject}
+              result={startsLater ? undefined : result}
               save={save}
               overruling={overruling}
               approval={approval(reason)}

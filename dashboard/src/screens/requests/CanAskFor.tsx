@@ -18,11 +18,7 @@ export function CanAskFor({ children }: { children?: ReactNode }) {
       {query.error && <Failure error={query.error} />}
       <ul className="options">
         {eligibilities.map((it) => (
-          <Option
-            key={it.id}
-            title={it.scope_path?.includes(null) ? `${target(it)} (${it.scope})` : target(it)}
-            about={rulesText(it.rules)}
-          >
+          <Option key={it.id} title={target(it)} about={rulesText(it.rules)}>
             <AskByEligibility eligibility={it} />
           </Option>
         ))}

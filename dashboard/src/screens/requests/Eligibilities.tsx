@@ -47,7 +47,7 @@ function WayField({ value, onChange }: { value: Way | undefined; onChange: (way:
   );
 }
 
-function NewEligibility() {
+function NewEligibility({ subject }: { subject?: string }) {
   const [way, setWay] = useState<Way>();
   const needsApproval = way === "approval";
   return (
@@ -59,10 +59,10 @@ function NewEligibility() {
       )}
       done={needsApproval ? t("They can ask now.") : t("They can take the role now, without approval.")}
       required={["subject", "role", "scope", "max_seconds", ...(needsApproval ? ["approvers" as const] : [])]}
-      initial={{ max_seconds: "60" }}
+      initial={{ max_seconds: "60", subject }}
       fields={
         <>
-          <PickerField name="subject" label={t("Person or group")} useChoices={useRecipients} />
+          {!subject && <PickerField name="subject" label={t("Person or group")} useChoices={useRecipients} />}
           <div className="pair">
             <PickerField name="role" label={t("Role")} useChoices={useRoles} />
             <PickerField name="scope" label={t("Scope")} useChoices={useScopes} />
@@ -140,10 +140,18 @@ function NewEligibility() {
   );
 }
 
-export function Eligibilities() {
-  const mayConfigure = useCaller().can("core.escalation.configure");
-  const as_of = useMoment();
-  const withdraw = (it: Schema<"Eligibility">) => (
+export function LetAsk({ label, subject }: { label: string; subject?: string }) {
+  return (
+    useCaller().can("core.escalation.configure") && (
+      <DialogButton main={!subject} label={label}>
+        <NewEligibility subject={subject} />
+      </DialogButton>
+    )
+  );
+}
+
+export function WithdrawEligibility({ eligibility: it }: { eligibility: Schema<"Eligibility"> }) {
+  return (
     <Change
       label={t("Withdraw")}
       of={`${subjectName(it.subject)}, ${target(it)}`}
@@ -153,15 +161,16 @@ export function Eligibilities() {
       request={() => remove("/eligibilities/{id}", { path: { id: it.id } })}
     />
   );
+}
+
+export function Eligibilities() {
+  const mayConfigure = useCaller().can("core.escalation.configure");
+  const as_of = useMoment();
   return (
     <>
       <RequestsHeading title={t("Who may ask")}>
         <EligibilitiesExport />
-        {mayConfigure && (
-          <DialogButton main label={t("Let someone ask")}>
-            <NewEligibility />
-          </DialogButton>
-        )}
+        <LetAsk label={t("Let someone ask")} />
       </RequestsHeading>
       <PagedTable
         label={t("Who may ask")}
@@ -172,7 +181,7 @@ export function Eligibilities() {
           { head: t("Person or group"), cell: (it) => <SubjectLink subject={it.subject} /> },
           { head: t("Role"), cell: target },
           { head: t("Rules"), cell: conditions },
-          mayConfigure && { head: t("Actions"), actions: true, cell: withdraw },
+          mayConfigure && { head: t("Actions"), actions: true, cell: (it) => <WithdrawEligibility eligibility={it} /> },
         ]}
       />
     </>

@@ -132,6 +132,7 @@ export function EscalationApproval({ escalation: it }: { escalation: Escalation 
   return (
     <Approval
       subject={headline(it)}
+      receiver={{ user: userName(it.user), role: it.role_display_name ?? it.role }}
       asked={it.seconds}
       startsLater={!startsAtOnce}
       overrulesDeny={it.requested_access?.overrules_deny}

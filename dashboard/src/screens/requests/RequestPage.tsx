@@ -8,6 +8,7 @@ import { Change } from "../../changes/Change";
 import { TextField } from "../../components/form";
 import { useNow } from "../../components/hooks";
 import { Facts, Heading, Resource, Section } from "../../components/layout";
+import { lengthText } from "../../components/lengths";
 import { userName } from "../../components/names";
 import { fullTime } from "../../i18n/format";
 import { t } from "../../i18n/texts";
@@ -15,9 +16,21 @@ import { address, Link, useMoment, useSegments } from "../../shell/address";
 import { useCaller } from "../../shell/caller";
 import { AccessRequestDetails } from "../access-requests/AccessRequestPage";
 import { Ask } from "./Ask";
+import { BreakGlassReview, useSeesUse } from "./BreakGlassReview";
 import { EscalationApproval } from "./EscalationApproval";
 import { type Step, Timeline } from "./Timeline";
-import { awaitsDecision, confirmationText, headline, isOpen, rulesText, stateName, target } from "./words";
+import {
+  awaitsDecision,
+  confirmationText,
+  headline,
+  isOpen,
+  pageTitle,
+  placeName,
+  requesterName,
+  rulesText,
+  stateName,
+  target,
+} from "./words";
 import { CappedRequest } from "../ceilings/notes";
 
 type Action = "activate" | "revoke" | "review";
@@ -126,9 +139,74 @@ function notes(all: (Schema<"EscalationNote"> | null | undefined)[]) {
   return lines.length > 0 && lines;
 }
 
+function Title({ escalation: it }: { escalation: Escalation }) {
+  if (it.direct || it.rules.break_glass) return <Heading title={headline(it)} />;
+  return (
+    <>
+      <Heading title={pageTitle(requesterName(it), placeName(it), it.state === "pending")} />
+      <p className="intro">{`${target(it)} ${lengthText(it.seconds)}`}</p>
+    </>
+  );
+}
+
+function EscalationPage({ escalation: it }: { escalation: Escalation }) {
+  const caller = useCaller();
+  const as_of = useMoment();
+  if (useSeesUse(it) && !as_of)
+    return (
+      <BreakGlassReview escalation={it}>
+        <Facts
+          facts={[
+            [t("Ticket"), it.ticket],
+            [t("Ended by"), notes([it.early_end])],
+            [t("End in the cluster"), confirmationText(it)],
+          ]}
+        />
+        {isOpen(it) && <Decision escalation={it} />}
+      </BreakGlassReview>
+    );
+  return (
+    <>
+      <Title escalation={it} />
+      <CappedRequest request={it} />
+      <blockquote className="quote">{it.reason}</blockquote>
+      <Times escalation={it} />
+      {!as_of && awaitsDecision(it, caller.user.id) && <EscalationApproval key={it.id} escalation={it} />}
+      <Section title={stateName(it.state)}>
+        <Facts
+          facts={[
+            [t("Rules"), it.direct ? t("Direct, without Charter") : rulesText(it.rules)],
+            [t("Reported by the cluster"), it.direct && fullTime(it.requested_at)],
+            [t("Ticket"), it.ticket],
+            [t("Approved by"), notes(it.approvals)],
+            [t("Declined by"), notes(it.denials)],
+            [t("Ended by"), notes([it.early_end])],
+            [t("End in the cluster"), confirmationText(it)],
+            [t("Review"), it.needs_review ? t("Break-glass, needs a review") : notes([it.review])],
+            [
+              t("History"),
+              it.activated_at && !it.direct && caller.can("core.audit.read") && (
+                <Link
+                  to={address("/history", {
+                    actor: it.user.id,
+                    from: it.activated_at,
+                    to: isOpen(it) ? undefined : it.ends_at,
+                  })}
+                >
+                  {t("What {user} did in that time", { user: userName(it.user) })}
+                </Link>
+              ),
+            ],
+          ]}
+        />
+        <Decision escalation={it} />
+      </Section>
+    </>
+  );
+}
+
 export function RequestPage() {
   const { id = "" } = useSegments();
-  const caller = useCaller();
   const as_of = useMoment();
   // An id does not say which kind of request it names.
   const escalation = useRead(get("/escalations/{id}", { path: { id }, query: { as_of } }));
@@ -141,44 +219,7 @@ export function RequestPage() {
     );
   return (
     <Resource title={t("Request")} query={escalation}>
-      {(it) => (
-        <>
-          <Heading title={headline(it)} />
-          <CappedRequest request={it} />
-          <blockquote className="quote">{it.reason}</blockquote>
-          <Times escalation={it} />
-          {!as_of && awaitsDecision(it, caller.user.id) && <EscalationApproval key={it.id} escalation={it} />}
-          <Section title={stateName(it.state)}>
-            <Facts
-              facts={[
-                [t("Rules"), it.direct ? t("Direct, without Charter") : rulesText(it.rules)],
-                [t("Reported by the cluster"), it.direct && fullTime(it.requested_at)],
-                [t("Ticket"), it.ticket],
-                [t("Approved by"), notes(it.approvals)],
-                [t("Declined by"), notes(it.denials)],
-                [t("Ended by"), notes([it.early_end])],
-                [t("End in the cluster"), confirmationText(it)],
-                [t("Review"), it.needs_review ? t("Break-glass, needs a review") : notes([it.review])],
-                [
-                  t("History"),
-                  it.activated_at && !it.direct && caller.can("core.audit.read") && (
-                    <Link
-                      to={address("/history", {
-                        actor: it.user.id,
-                        from: it.activated_at,
-                        to: isOpen(it) ? undefined : it.ends_at,
-                      })}
-                    >
-                      {t("What {user} did in that time", { user: userName(it.user) })}
-                    </Link>
-                  ),
-                ],
-              ]}
-            />
-            <Decision escalation={it} />
-          </Section>
-        </>
-      )}
+      {(it) => <EscalationPage escalation={it} />}
     </Resource>
   );
 }

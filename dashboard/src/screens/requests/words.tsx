@@ -45,6 +45,10 @@ export function useOpenEscalations() {
 export const scopeOf = (it: Escalation | Schema<"Eligibility">) =>
   objectName({ name: it.scope_display_name ?? it.scope, path: it.scope_path });
 
+/** Names the place without its path, for a title. */
+export const placeName = (it: Escalation) =>
+  it.scope === "global" ? t("the platform") : (it.scope_display_name ?? it.scope);
+
 export function target(it: Escalation | Schema<"Eligibility">): string {
   const role = it.role_display_name ?? it.role;
   const scope = scopeOf(it);
@@ -75,6 +79,13 @@ export function headline(escalation: Escalation): string {
   return isOpen(escalation)
     ? t("{user} asks for {target} for {duration}", values)
     : t("{user} asked for {target} for {duration}", values);
+}
+
+/** The title of a request's page. The page has the role and the length below it. */
+export function pageTitle(user: string, place: string, isWaiting: boolean): string {
+  return isWaiting
+    ? t("{user} asks for access to {place}", { user, place })
+    : t("{user} asked for access to {place}", { user, place });
 }
 
 export function rulesText(rules: Schema<"EscalationRules">): string {

@@ -51,7 +51,8 @@ function LastUse({ item }: { item: Item }) {
     case "not_known":
       return (
         <>
-          <span className="quiet">{t("Not known")}</span> {cause && <small>{UNKNOWN_USE[cause]}</small>}
+          <span className="quiet">{cause === "checked_by_charter" ? t("Not recorded") : t("Not known")}</span>{" "}
+          {cause && cause !== "checked_by_charter" && <small>{UNKNOWN_USE[cause]}</small>}
         </>
       );
   }

@@ -85,7 +85,7 @@ function Pages({ review, marks, filter }: { review: Review; marks: Marks; filter
       <Loaded query={query}>
         {({ coverage }) => (
           <>
-            {coverage && <Coverage coverage={coverage} isFolded />}
+            {coverage && <Coverage coverage={coverage} />}
             <ItemTable review={review} items={items} marks={marks} isPaged={isPaged} onKept={onKept} />
           </>
         )}

@@ -25,11 +25,10 @@ export const CHANGES: Record<Item["since_last"], string> = {
   unchanged: t("No change"),
 };
 
-export const UNKNOWN_USE: Record<Schema<"UnknownUseCause">, string> = {
+export const UNKNOWN_USE: Record<Exclude<Schema<"UnknownUseCause">, "checked_by_charter">, string> = {
   not_recorded: t("too little is recorded"),
   unavailable: t("the decision log could not be read"),
   followers: t("followers may decide it"),
-  checked_by_charter: t("Charter itself checks it"),
 };
 
 export const holderName = (item: Item) => subjectName(item.subject) || t("A deleted group");

@@ -4,7 +4,7 @@ import { Fragment, useState } from "react";
 import { patch } from "../../api/requests";
 import type { Permission, Role } from "../../api/types";
 import { Dock, unsaved } from "../../changes/Dock";
-import { byResource, capitalized, covers, useCatalog } from "../../components/catalog";
+import { byResource, capitalized, covers, useCatalog, useIsOffered } from "../../components/catalog";
 import { matching } from "../../components/choices";
 import { SearchBox } from "../../components/form";
 import { Icon } from "../../components/Icon";
@@ -44,6 +44,7 @@ export function RoleEditor({ role, others }: { role: Role; others: Role[] }) {
   const caller = useCaller();
   const isPast = useMoment() !== undefined;
   const wholeCatalog = useCatalog();
+  const isOffered = useIsOffered();
   const manager = useManagement(role.home);
   const readsCatalog = caller.canRead("core.permission.read");
   // The manager of a home chooses among the permissions that they have there.
@@ -73,7 +74,8 @@ export function RoleEditor({ role, others }: { role: Role; others: Role[] }) {
   const other = others.find((it) => it.id === compare);
 
   const fits = ({ key, object_types, deprecated }: Permission) =>
-    role.permissions.includes(key) || (!deprecated && (role.scope !== "object" || object_types.length > 0));
+    role.permissions.includes(key) ||
+    (!deprecated && (isOffered(key) || search !== "") && (role.scope !== "object" || object_types.length > 0));
   const matches = ({ key, description }: Permission) =>
     `${key} ${description}`.toLowerCase().includes(search.toLowerCase());
   const groups = byResource(catalog.permissions.filter(fits).filter(matches));

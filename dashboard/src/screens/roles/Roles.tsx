@@ -3,9 +3,11 @@
 import { useAll, useRead } from "../../api/queries";
 import { get, patch, post, remove } from "../../api/requests";
 import type { Role } from "../../api/types";
+import { isCore, useIsOffered, usePermissions } from "../../components/catalog";
+import { permissionsText } from "../../components/ChoiceField";
 import { Change } from "../../changes/Change";
 import { Field, SelectField, SlugField, slugOf } from "../../components/form";
-import { AddGrant, Grants } from "../../components/grants";
+import { Grants } from "../../components/grants";
 import { Heading, Resource, Section, Table, Tabs } from "../../components/layout";
 import { ListExport } from "../../components/ListExport";
 import type { FileColumns } from "../../components/reportColumns";
@@ -14,6 +16,7 @@ import { Loaded } from "../../components/states";
 import { t } from "../../i18n/texts";
 import { Link, useGoTo, useMoment, useSegments } from "../../shell/address";
 import { useCaller } from "../../shell/caller";
+import { AddGrant } from "../objects/Share";
 import { homePage, slugIn, useManagement } from "../homes/home";
 import { PeopleHeading } from "../people/Users";
 import { RoleEditor } from "./RoleEditor";
@@ -66,6 +69,10 @@ export function NewRole({ copyOf, home = copyOf?.home }: { copyOf?: Role; home?:
 }
 
 export function Roles() {
+  const { describe } = usePermissions();
+  const isOffered = useIsOffered();
+  // The permissions of applications come first, and those of unused features last.
+  const rankOf = (key: string) => Number(isCore(key)) + Number(!isOffered(key));
   const as_of = useMoment();
   return (
     <>
@@ -106,12 +113,8 @@ export function Roles() {
               },
               {
                 head: t("Permissions"),
-                cell: ({ permissions }) => (
-                  <code>
-                    {permissions.slice(0, 4).join(", ")}
-                    {permissions.length > 4 && ` +${permissions.length - 4}`}
-                  </code>
-                ),
+                cell: ({ permissions }) =>
+                  permissionsText(permissions.toSorted((a, b) => rankOf(a) - rankOf(b)).map(describe)),
               },
             ]}
           />
