@@ -3,12 +3,51 @@
 
 window.manualRanking = (() => {
   /** Words of a question that say nothing about its subject. */
-  const FILLERS = new Set([
-    ..."a an and are can do does for from has have how in is of on out the this to up was what with".split(" "),
-    ..."anyone i it me my our somebody someone something we".split(" "),
-  ]);
-  /** A guide comes before a page of these folders that matches as well. */
-  const FOLDER_WEIGHTS = { reference: 0.7, source: 0.5, api: 0.3 };
+  const FILLERS = new Set(
+    `a about after an and any anyone are as at be been before but by can could did do does don for from get had has have
+    how i if in into is isn it its just let make me my need of on or our out s should so some somebody someone something
+    t than that the their them then there they this to up us want was way we were what when where which will with would
+    you your charter`.split(/\s+/),
+  );
+  /** Words that readers use for the same thing. A word of the query also finds the others of its line, for fewer points. */
+  const SYNONYMS = [
+    "user person people employee colleague staff",
+    "group team department",
+    "permission right privilege entitlement",
+    "object resource",
+    "application app",
+    "customer tenant organisation organization",
+    "administrator admin",
+    "delete remove erase",
+    "revoke withdraw",
+    "suspend disable deactivate block lock",
+    "offboard leave left quit fire deprovision",
+    "invite onboard hire",
+    "give grant assign share",
+    "deny refuse forbid reject",
+    "ask request",
+    "kept retention retain",
+    "temporary expire",
+    "undo revert rollback",
+    "upgrade update",
+    "sign-in login logon",
+    "token api-key",
+    "factor mfa 2fa totp passkey",
+    "break-glass emergency",
+    "past historical earlier ago",
+    "notify alert notification",
+    "slow latency performance",
+    "outage down unavailable unreachable",
+    "tls https ssl certificate",
+    "postgresql postgres",
+    "kubernetes k8s",
+    "inherit nested subfolder hierarchy",
+  ].map((line) => line.split(" "));
+  const SYNONYM_WEIGHT = 0.6;
+  /** The guides of the usual tasks come before a page of these folders that matches as well. */
+  const FOLDER_WEIGHTS = { reference: 0.5, source: 0.35, api: 0.2, acl: 0.75, deploys: 0.75, modules: 0.75, kubernetes: 0.75 };
+  /** A passage counts more if its whole page is about the query, and does not only mention the words once. */
+  const PAGE_WEIGHT = 0.6;
   /** A word counts as much as this in each place. In the text, that needs many occurrences. */
   const POINTS = { heading: 4, title: 3, text: 5, phrase: 2, wholeHeading: 6 };
   /** Each further passage of a page counts less, so that the first results show several pages. */
@@ -44,7 +83,28 @@ window.manualRanking = (() => {
   function patternsOf(query) {
     const telling = wordsOf(query).filter((word) => !FILLERS.has(word));
     const words = telling.length > 0 ? telling : wordsOf(query);
-    return words.map((word) => new RegExp(`(?<![a-z])${stemOf(word)}[a-z]*`, "gi"));
+    return words.map((word) => patternOf([word]));
+  }
+
+  function patternOf(words) {
+    return new RegExp(`(?<![a-z])(?:${words.map(stemOf).join("|")})[a-z]*`, "gi");
+  }
+
+  /** Returns a word's points in each passage. Where a synonym has more points, those count. */
+  function pointsInAll(passages, pattern) {
+    const isWord = (word) => word.match(pattern)?.[0] === word;
+    const synonyms = SYNONYMS.filter((line) => line.some(isWord)).flat();
+    const others = synonyms.length > 0 && patternOf(synonyms);
+    const best = (passage) => Math.max(pointsOf(passage, pattern), others ? SYNONYM_WEIGHT * pointsOf(passage, others) : 0);
+    return passages.map(best);
+  }
+
+  /** Returns for each page the mean of a word's points in its three best passages. */
+  function pointsByPage(passages, points) {
+    const found = new Map();
+    for (const [index, { address }] of passages.entries()) found.set(address, [...(found.get(address) ?? []), points[index]]);
+    const meanOfBest = (all) => all.toSorted((a, b) => b - a).slice(0, 3).reduce((a, b) => a + b, 0) / 3;
+    return new Map([...found].map(([address, all]) => [address, meanOfBest(all)]));
   }
 
   function pointsOf({ title, heading, text }, pattern) {
@@ -58,10 +118,6 @@ window.manualRanking = (() => {
     const rarities = pointsByWord.map((points) => Math.log(1 + points.length / (1 + points.filter(Boolean).length)));
     const sum = rarities.reduce((a, b) => a + b, 0);
     return rarities.map((rarity) => rarity / sum);
-  }
-
-  function pagesWith(passages, points) {
-    return new Set(passages.filter((_, index) => points[index] > 0).map(({ address }) => address));
   }
 
   function phraseBonus({ heading, text }, query, phrase) {
@@ -83,14 +139,15 @@ window.manualRanking = (() => {
   function rank(passages, query) {
     const patterns = patternsOf(query);
     const phrase = new RegExp(`(?<![a-z])${wordsOf(query).map(stemOf).join("[a-z]*\\W+")}`, "i");
-    const pointsByWord = patterns.map((pattern) => passages.map((passage) => pointsOf(passage, pattern)));
+    const pointsByWord = patterns.map((pattern) => pointsInAll(passages, pattern));
     const shares = sharesOf(pointsByWord);
-    const pagesByWord = pointsByWord.map((points) => pagesWith(passages, points));
+    const pagesByWord = pointsByWord.map((points) => pointsByPage(passages, points));
     const rated = passages.map((passage, index) => {
       const points = pointsByWord.map((all) => all[index]);
-      const onPage = pagesByWord.map((pages) => (pages.has(passage.address) ? ELSEWHERE_ON_PAGE : 0));
+      const onPage = pagesByWord.map((pages) => (pages.get(passage.address) > 0 ? ELSEWHERE_ON_PAGE : 0));
       const covered = shares.reduce((sum, share, word) => sum + share * (points[word] > 0 ? 1 : onPage[word]), 0);
-      const weighted = shares.reduce((sum, share, word) => sum + share * points[word], 0);
+      const withPage = (word) => points[word] + PAGE_WEIGHT * pagesByWord[word].get(passage.address);
+      const weighted = points.some(Boolean) ? shares.reduce((sum, share, word) => sum + share * withPage(word), 0) : 0;
       const score = covered && passage.weight * covered ** 2 * (weighted + phraseBonus(passage, query, phrase));
       return { passage, score, hasAllWords: points.every(Boolean) };
     });
