@@ -5,7 +5,8 @@ pub(crate) use charter_http_core::codes::*;
 error_codes! {
     pub(crate) CODES under "Gateways";
 
-    /// A [gateway](../integrate/gateways.md#responses-to-refused-requests) sent a request that is not safe to decide about.
+    /// A [gateway](../integrate/gateways.md#responses-to-refused-requests) sent a request that is not safe to decide
+    /// about.
     REQUEST_REFUSED 403 "request_refused";
     /// The sign-in through a gateway was already used, or has expired.
     INVALID_CODE 403 "invalid_code";

@@ -25,7 +25,8 @@ const READERS: [Reader; 2] = [
     Reader {
         of: "times",
         folder: "crates/events/src/time",
-        packages: &["humantime", "httpdate", "dateparser", "dtparse", "iso8601", "speedate"],
+        // `httpdate` is allowed, because it reads only the format of HTTP's own headers.
+        packages: &["humantime", "dateparser", "dtparse", "iso8601", "speedate"],
         calls: &[
             "parse_from_rfc",
             "parse_from_str",

@@ -136,7 +136,7 @@ fn is_remark(text: &str) -> bool {
     text.is_empty() || is_annotation || without_clock.strip_prefix(' ').is_some_and(is_abbreviation)
 }
 
-/// Reads `/Date(1772366400000)/`, as .NET and Windows PowerShell write JSON. An offset after the number changes nothing.
+/// Reads `/Date(1772366400000)/`, as .NET and Windows PowerShell write JSON. An offset after the number is ignored.
 fn of_dotnet_json(text: &str) -> Option<Timestamp> {
     let inner = text.strip_prefix("/Date(")?.strip_suffix(")/")?;
     let offset_start = inner.rfind(['+', '-']).filter(|start| *start > 0).unwrap_or(inner.len());

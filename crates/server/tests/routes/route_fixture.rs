@@ -3,7 +3,7 @@
 //! by the request itself. The tests of rules for every route send these requests.
 
 use crate::{
-    agents, apps, decision_log,
+    agents, apps, catalog_file, decision_log,
     endless_backups::EndlessBackups,
     integrations,
     invitations::RecordingMailer,
@@ -526,9 +526,7 @@ impl RouteFixture {
                 json!({"issuer": "https://id.example.org", "subject": format!("s{n}")})
             }
             ("POST", "/users/{id}/tokens") => json!({"name": "its"}),
-            (_, "/catalog" | "/catalog-document" | "/catalog/{namespace}") => {
-                crate::catalog_file::body(row.method)
-            }
+            (_, "/catalog" | "/catalog-document" | "/catalog/{namespace}") => catalog_file::body(row.method),
             ("POST", "/modules" | "/modules/{name}/upgrade") => json!({"path": "/charter-module-idle"}),
             ("POST", "/modules/{name}/uninstall") => {
                 json!({"name": "idle", "policy_version": self.api.head()})

@@ -9,7 +9,7 @@ window.manualRanking = (() => {
     t than that the their them then there they this to up us want was way we were what when where which will with would
     you your charter`.split(/\s+/),
   );
-  /** Words that readers use for the same thing. A word of the query also finds the others of its line, for fewer points. */
+  /** Words that readers use for the same thing. Each word also finds the others of its line, for fewer points. */
   const SYNONYMS = [
     "user person people employee colleague staff",
     "group team department",
@@ -45,7 +45,15 @@ window.manualRanking = (() => {
   ].map((line) => line.split(" "));
   const SYNONYM_WEIGHT = 0.6;
   /** The guides of the usual tasks come before a page of these folders that matches as well. */
-  const FOLDER_WEIGHTS = { reference: 0.5, source: 0.35, api: 0.2, acl: 0.75, deploys: 0.75, modules: 0.75, kubernetes: 0.75 };
+  const FOLDER_WEIGHTS = {
+    reference: 0.5,
+    source: 0.35,
+    api: 0.2,
+    acl: 0.75,
+    deploys: 0.75,
+    modules: 0.75,
+    kubernetes: 0.75,
+  };
   /** A passage counts more if its whole page is about the query, and does not only mention the words once. */
   const PAGE_WEIGHT = 0.6;
   /** A word counts as much as this in each place. In the text, that needs many occurrences. */
@@ -95,14 +103,16 @@ window.manualRanking = (() => {
     const isWord = (word) => word.match(pattern)?.[0] === word;
     const synonyms = SYNONYMS.filter((line) => line.some(isWord)).flat();
     const others = synonyms.length > 0 && patternOf(synonyms);
-    const best = (passage) => Math.max(pointsOf(passage, pattern), others ? SYNONYM_WEIGHT * pointsOf(passage, others) : 0);
-    return passages.map(best);
+    const ofSynonyms = (passage) => (others ? SYNONYM_WEIGHT * pointsOf(passage, others) : 0);
+    return passages.map((passage) => Math.max(pointsOf(passage, pattern), ofSynonyms(passage)));
   }
 
   /** Returns for each page the mean of a word's points in its three best passages. */
   function pointsByPage(passages, points) {
     const found = new Map();
-    for (const [index, { address }] of passages.entries()) found.set(address, [...(found.get(address) ?? []), points[index]]);
+    for (const [index, { address }] of passages.entries()) {
+      found.set(address, [...(found.get(address) ?? []), points[index]]);
+    }
     const meanOfBest = (all) => all.toSorted((a, b) => b - a).slice(0, 3).reduce((a, b) => a + b, 0) / 3;
     return new Map([...found].map(([address, all]) => [address, meanOfBest(all)]));
   }

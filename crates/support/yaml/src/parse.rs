@@ -103,11 +103,11 @@ impl<'a> Builder<'a> {
                 Ok(Some(event))
             }
             Err(error) => {
-                let is_cramped = matches!(error.kind(), ErrorKind::CommentNotSeparated { .. });
+                let is_cramped = matches!(error.kind(), ErrorKind::CommentNotSeparated);
                 self.cramped_comment = is_cramped.then(|| error.marker().index());
                 let cause = match error.kind() {
                     // The parser looks ahead, and so can pass a limit of its own first.
-                    ErrorKind::RecursionLimitExceeded { .. } => too_deep(),
+                    ErrorKind::RecursionLimitExceeded => too_deep(),
                     _ => format!("invalid YAML: {}", error.info()),
                 };
                 Err(Error::at(position(error.marker()), cause))

@@ -1,3 +1,5 @@
+//! What the reader takes and refuses, and the lines that its messages name.
+
 use crate::{documents, no_member, read};
 use serde::Deserialize;
 use serde_json::{Value, json};

@@ -1,5 +1,5 @@
-//! Rewrites the ways in which providers take access away into the forms of RFC 7644. A provider whose message is refused
-//! usually gives up, and the leaver would keep their access.
+//! Rewrites the ways in which providers take access away into the forms of RFC 7644. A provider whose message is
+//! refused usually gives up, and the leaver would keep their access.
 
 use super::Operation;
 use crate::{filter::ResourceType, user_update::PatchOp};

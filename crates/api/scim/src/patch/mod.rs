@@ -87,8 +87,8 @@ pub(crate) fn operations(
     Ok(operations)
 }
 
-/// Returns the operations of a message that can be read, however many they are and whatever its schema is, and skips the
-/// others.
+/// Returns the operations of a message that can be read, however many they are and whatever its schema is, and skips
+/// the others.
 pub(crate) fn readable_operations(kind: ResourceType, mut message: JsonObject) -> Vec<Operation> {
     let read = |one: Value| {
         let mut operations = Vec::new();
