@@ -16,6 +16,9 @@ export interface PreviewRow {
   entries: Entry[];
 }
 
+/** A table with more lines than this is not made longer only to name each user once. */
+const LINES_MAX = 10;
+
 const usersOf = (entry: Entry) => (entry.line ?? entry.approval).users;
 export const isLoss = (entry: Entry) => (entry.line ?? entry.approval).change === "lost";
 const areAllNamed = ({ named, count }: Users) => named.length === count;
@@ -38,14 +41,15 @@ function byUser(entries: Entry[]): PreviewRow[] {
   return [...rows.values()];
 }
 
-/** The server names only the first users of a large line. Such lines share a row if they are about the same users. */
+/** Lines share a row if they are known to be about the same users. The server names only the first of many users. */
 function bySameUsers(entries: Entry[]): PreviewRow[] {
   const rows = new Map<string, PreviewRow>();
   for (const [position, entry] of entries.entries()) {
     const users = usersOf(entry);
     const group = entry.line?.group;
     const isKnownSet = group && areAllNamed(group.except);
-    const key = JSON.stringify(isKnownSet ? [users.count, group.group.id, group.except.named] : position);
+    const ofUnnamed = isKnownSet ? [users.count, group.group.id, group.except.named] : position;
+    const key = JSON.stringify(areAllNamed(users) ? users.named.map((user) => user.id).toSorted() : ofUnnamed);
     rows.set(key, { users, group, entries: [...(rows.get(key)?.entries ?? []), entry] });
   }
   return [...rows.values()];
@@ -58,7 +62,9 @@ export function previewRows({ lines, approvals = [] }: Summary): PreviewRow[] {
     ...approvals.map((approval) => ({ approval })),
   ];
   const named = entries.filter((entry) => areAllNamed(usersOf(entry)));
-  const rows = [...bySameUsers(entries.filter((entry) => !named.includes(entry))), ...byUser(named)];
+  const eachUserOnce = [...bySameUsers(entries.filter((entry) => !named.includes(entry))), ...byUser(named)];
+  const lineCount = eachUserOnce.flatMap((row) => row.entries).length;
+  const rows = lineCount <= Math.max(LINES_MAX, entries.length) ? eachUserOnce : bySameUsers(entries);
   const lossesFirst = (a: boolean, b: boolean) => Number(b) - Number(a);
   return rows
     .map((row) => ({ ...row, entries: row.entries.toSorted((a, b) => lossesFirst(isLoss(a), isLoss(b))) }))

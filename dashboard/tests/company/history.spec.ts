@@ -129,7 +129,7 @@ test("self-service is a choice, alarms come first, and an approver sees what the
   await lena.inspect("company-request");
   await lena.select("For how long", "30 minutes");
   await lena.press(/^Approve until/);
-  await expect(lena.notice).toContainText(/You approved the request.*Dev Patel/);
+  await expect(lena.notice).toContainText("Dev Patel has Server admin until");
   expect(await site.allows("dev.patel", "minecraft.server.manage", "server:eu-production-lobbies-1")).toBe(true);
   expect(await site.api("GET", "/escalations?user=dev.patel")).toMatchObject({ items: [{ seconds: 30 * 60 }] });
 });

@@ -17,7 +17,7 @@ test("a help desk resets a password and stops a leaver, and a finding has what i
   expect(await desk.copySecret("Make a reset link")).toContain("reset-password");
 
   await desk.press("Offboard");
-  await desk.pick("New owner of Europe / Lobby", "Ada");
+  await desk.pick("New owner of their objects", "Ada");
   await desk.press("Take away what I can");
   await expect(desk.dialog.getByRole("alert")).toContainText("suspended");
   await desk.inspect("offboard-partly");

@@ -43,7 +43,8 @@ test("a request is approved, started, extended and ended, and each sees the othe
   await alice.sees("1 thing waits for you");
   await alice.follow(/^Decide/);
   // Alice may not see folders.
-  await alice.sees("Greta Grönlund asks for Game operator on … / Guild events for 30 minutes");
+  await alice.sees("Greta Grönlund asks for access to Guild events");
+  await expect(alice.main).toContainText("Game operator on … / Guild events for 30 minutes");
   await expect(alice.section("If you approve")).toContainText("All of “minecraft.server”");
   await alice.inspect("request");
   await alice.press(/^Approve/);
