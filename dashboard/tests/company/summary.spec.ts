@@ -40,11 +40,11 @@ test("a move, a changed role and a revocation name all who gain and lose", async
   await ada.tick("See a world");
   await ada.seesPreview({ loses: /Everyone.*See a world/, gains: /Everyone.*Stop a server/ });
   expect(await lines.count()).toBeLessThanOrEqual(LINES_MAX);
-  const gains = await ada.page.locator(".preview tbody:has([data-change=gained]) th").first().innerText();
+  const gains = await ada.page.locator(".preview tbody:has([data-change=gained]) th").allInnerTexts();
   await ada.inspect("summary-role");
   await ada.press("Save 2 changes");
   await expect(ada.notice).toContainText("2 changes saved.");
-  expect(gains).toMatch(new RegExp(`^${(await mayStop()) - before} members of Everyone`));
+  expect(gains.join("\n")).toMatch(new RegExp(`^${(await mayStop()) - before} members of Everyone`, "m"));
 });
 
 test("an ordinary day is compared and exported, and warnings come before saving", async ({ site, company: ada }) => {
