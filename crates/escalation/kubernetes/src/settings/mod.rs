@@ -147,9 +147,14 @@ fn is_default<T: Default + PartialEq>(value: &T) -> bool {
     *value == T::default()
 }
 
-/// Stored settings have `deployment: null`. Any other member without a value would withdraw or widen something.
+/// Stored settings have `deployment: null`. A map of namespaces without entries has always meant none, and refusing it
+/// would keep the roles that its author has commented out. Any other member without a value is a mistake.
 fn may_lack_value(path: &[&str]) -> bool {
-    matches!(path, ["deployment" | "during_outages" | "job_image"] | ["direct", "max_duration"])
+    matches!(
+        path,
+        ["deployment" | "during_outages" | "job_image" | "namespaces" | "namespace_groups"]
+            | ["direct", "max_duration" | "namespaces"]
+    )
 }
 
 impl Settings {

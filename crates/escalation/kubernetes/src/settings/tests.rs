@@ -32,7 +32,7 @@ fn wrong_settings_are_refused_with_their_cause() {
         ("cluster_roles: [Role/view]", "`Role/view` is not a valid role"),
         ("cluster_roles: [a.b, 'a:b']", "differ only in punctuation"),
         ("namespaces: {a: [view, Role/view]}", "ns/a has `view` twice"),
-        ("namespaces: {a: [view], a: [edit]}", "duplicate entry"),
+        ("namespaces: {a: [view], a: [edit]}", "`a` is listed twice"),
         ("namespaces: {kube-escalate: [view]}", "would give every other role"),
         ("namespaces: {'team-*': [view]}", "`namespace_groups` selects namespaces"),
         ("namespaces: {A: [view]}", "`A` is not a valid name"),

@@ -66,7 +66,7 @@ impl Resources {
             (_, "inheritance") => list(100, |room| json!({"object": self.maze.room(room), "inherits": true})),
             (_, "transfers") => list(100, |room| json!({"object": self.maze.room(room), "owner": "ada"})),
             (_, "add" | "accounts") => json!(maze::guests()[1..]),
-            (_, "acts_for") | ("/invitations", "groups") => {
+            (_, "acts_for") | ("/invitations" | "/users", "groups") => {
                 list(GROUPS, |number| json!(format!("many-{number}")))
             }
             ("/application-draft", "types") => {
@@ -76,6 +76,8 @@ impl Resources {
             (_, "parent_types") => list(100, |_| json!("folder")),
             // Only an application has roles. The tests of catalog files send the longest list.
             ("/catalog/{namespace}", "roles") => return None,
+            // This list only shortens what is copied from a colleague.
+            (_, "leave_out") => return None,
             (_, "binds") => repeated(100),
             (_, "excepts") => list(GROUPS.min(100), |number| json!(format!("many-{number}"))),
             (_, "reviewers") => json!(maze::guests()[..20]),
