@@ -288,7 +288,7 @@ async fn routes_are_checked_at_the_start_and_explained() {
         (with_routes(new(), "  - {request: ANY /a, allow: anyone}").0, "route 5 (`ANY /a`)"),
         (
             with_routes(new(), "  - request: GET /a\n    host:\n    allow: anyone").0,
-            "route 5 (`GET /a`): `host` is empty",
+            "routes[4]: `host` is empty: give it a value, or leave it out at line 13",
         ),
         (with_applications(new(), &format!("applications: [{CHARTER}]"), "").0, "Charter's own host"),
         (with_routes(new(), "provider_audience: a").0, "needs an identity provider"),
