@@ -180,6 +180,34 @@ async fn service_sees_behind_inheritance_that_is_off_and_only_its_folder() {
     docs.send("POST", "/check", platform_wide).await.refused(403, "integration_boundary");
 }
 
+/// A check learns once that the application reads all decisions in its folder. A search evaluates that on the object.
+#[tokio::test]
+async fn application_may_check_exactly_where_it_may_search_for_users() {
+    let docs = Docs::new().await;
+    docs.send_for("alice", "POST", "/objects/doc/plan/inheritance", json!({"inherits": false})).await.ok(200);
+    let limited_to = async |key| {
+        let issued = docs.api.issue_token(docs.api.id_of("ada"), docs.api.id_of("docs"), Some(&[key])).await;
+        issued.secret.expose().to_owned()
+    };
+    let asking = limited_to("core.decision.read").await;
+    let reading = limited_to(READ).await;
+
+    for (token, may_ask) in [(&docs.token, true), (&asking, true), (&reading, false)] {
+        for (object, is_inside) in [("folder:docs", true), ("doc:plan", true), ("server:s1", false)] {
+            let search = json!({"permission": READ, "object": object});
+            let check = json!({"user": "alice", "permission": READ, "object": object});
+            let searched = docs.api.by(token, "POST", "/who-can", search).await;
+            let checked = docs.api.by(token, "POST", "/check", check).await;
+            let is_answered = may_ask && is_inside;
+            assert_eq!(
+                (checked.status == 200, searched.status == 200),
+                (is_answered, is_answered),
+                "{object}"
+            );
+        }
+    }
+}
+
 #[tokio::test]
 async fn administrator_shows_nothing_of_their_own_through_an_integration() {
     let docs = Docs::new().await;

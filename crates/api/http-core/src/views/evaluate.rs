@@ -132,6 +132,8 @@ pub struct Questions<'a> {
     read_decisions: &'static PermissionKey,
     /// A quicker way to learn that the caller has that permission.
     prepared_read: Option<PreparedCheck<'a>>,
+    /// Whether the caller is an application, and has that permission on all that it reaches.
+    reads_all_it_reaches: bool,
     /// Present if the decisions go into the decision log.
     recording: Option<RefCell<CheckSeries<'a>>>,
 }
@@ -149,11 +151,14 @@ impl<'a> Questions<'a> {
         let log = request.app.control.decision_log();
         let series =
             request.asker_about(user).zip(user).map(|(asker, user)| CheckSeries::new(log, asker, user));
+        let access = request.policy.at(request.now);
+        let is_application = request.policy.integration_served_by(&request.caller).is_some();
         Self {
             request,
             name,
             subject,
-            prepared_read: request.policy.at(request.now).prepare(&request.caller, read_decisions),
+            prepared_read: access.prepare(&request.caller, read_decisions),
+            reads_all_it_reaches: is_application && access.allows_everywhere(&request.caller, read_decisions),
             read_decisions,
             recording: series.map(RefCell::new),
         }
@@ -175,6 +180,7 @@ impl<'a> Questions<'a> {
 
     fn reads_decisions(&self, scope: Scope) -> bool {
         self.prepared_read.as_ref().is_some_and(|check| check.allows(scope))
+            || (self.reads_all_it_reaches && self.request.reaches(scope))
             || self.request.has_permission(self.read_decisions, scope)
     }
 
@@ -183,7 +189,7 @@ impl<'a> Questions<'a> {
             let detail = "an integration can check only objects in its folder: name an object";
             return Err(AuthenticatedRequest::boundary_problem(detail).with_field("object"));
         }
-        if !self.subject.is_caller && !self.reads_decisions(scope) {
+        if !self.subject.is_caller && !self.reads_all_it_reaches && !self.reads_decisions(scope) {
             self.request.require_key(self.read_decisions, scope)?;
         }
         self.subject_known_at(scope)
