@@ -38,6 +38,13 @@ install_utilities() {
   expose usr/bin/openssl bin/{kill,ip,ps}
 }
 
+tool valgrind 'install Valgrind'
+works_valgrind() { valgrind --tool=callgrind --version && type -P vgdb; }
+install_valgrind() {
+  from_conda valgrind
+  expose bin/{valgrind,vgdb}
+}
+
 tool postgres 'install PostgreSQL, or set CHARTER_PG_BIN to the folder of its programs'
 works_postgres() {
   [ -n "${CHARTER_PG_BIN:-}" ] || compgen -G '/usr/lib/postgresql/*/bin/initdb' ||

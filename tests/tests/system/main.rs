@@ -31,6 +31,9 @@ mod faults_postgres;
 #[cfg(test)]
 mod gateways;
 #[cfg(test)]
+#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
+mod instructions;
+#[cfg(test)]
 mod keys;
 #[cfg(test)]
 mod kubernetes;

@@ -50,6 +50,7 @@ impl Tool {
     pub const SDDL_VECTORS: Self = Self("sddl-vectors");
     pub const SEAWEEDFS: Self = Self("seaweedfs");
     pub const TRAEFIK: Self = Self("traefik");
+    pub const VALGRIND: Self = Self("valgrind");
     pub const VECTORS: Self = Self("vectors");
 }
 

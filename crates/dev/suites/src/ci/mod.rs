@@ -156,7 +156,8 @@ mod tests {
         for (file, expected) in [
             ("crates/escalation/kubernetes/src/connector/plan.rs", "kubernetes"),
             ("crates/deploys/actors/src/node.rs", "deploys"),
-            ("crates/storage/store-sqlite/src/lib.rs", "faults"),
+            ("crates/storage/store-postgres/src/lib.rs", "faults"),
+            ("crates/storage/store-sqlite/src/lib.rs", "instructions"),
         ] {
             let order = order_after_change_of(file, &History::default());
             let mut always = order[..3].to_vec();
