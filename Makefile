@@ -90,7 +90,6 @@ GUESTS := $(if $(JOBS),CARGO_BUILD_JOBS=$(JOBS)) $(TOOLS)/guests.sh
 COMPONENTIZE := python-with-componentize target/tools/componentize/bin/componentize-py --quiet
 ROOM := crates/deploys/actors/examples/room
 GO_MODULE := $(BUILT)/debug/charter-module-echo
-EARLIER := target/earlier/7371cec/dist
 CERBOS := target/tools/cerbos/node_modules/@cerbos/cerbos-linux-x64/cerbos-linux-x64
 DASHBOARD := npm --prefix dashboard run --silent
 # runs the cases of all SDKs, for the drivers that follow
@@ -117,7 +116,7 @@ endef
   lint-sdks lint-sdk-python lint-sdk-typescript lint-sdk-go \
   test test-all test-long suite-runner setup programs build test-programs test-artifacts tests-alone lint lint-bench \
   tests faults soak doc-tests browser firefox packages compat oldest-rust \
-  bench-writes release-check release-status release-check-test rolling-upgrade year short-year keycloak lint-keycloak \
+  release-check release-status release-check-test rolling-upgrade year short-year keycloak lint-keycloak \
   bench-actors go-module python-actor check lint-rust lint-dashboard lint-api lint-shell lint-dependencies lint-guests \
   lint-python generated-clients fuzz fmt schemas docs dashboard pictures guests \
   need-cargo need-cc need-postgres need-nats need-none need-sqlite
@@ -190,16 +189,8 @@ package-sdks: ## build the packages of the SDKs, in target/packages
 bench: need-cargo need-cc ## measure against the goals and the peers; writes target/bench/report.md
 	@$(MAKE) --no-print-directory --silent $(CERBOS) || echo "NOT MEASURED: Cerbos, which needs npm and Linux on x86-64"
 	$(CARGO) build $(FLAGS) --profile dist --package charter-cli --package charter-bench --features charter-bench/peers
-	@$(if $(BENCH),$(if $(findstring earlier,$(BENCH)),,true ||)) $(MAKE) --no-print-directory $(EARLIER)/charter \
-	  || echo "NOT MEASURED: 7371cec, which is built from the history of the clone"
-	$(BUILT)/dist/charter-bench --sizes $(SIZES) $$([ ! -x $(CERBOS) ] || echo --cerbos $(CERBOS)) \
-	  $$([ ! -x $(EARLIER)/charter ] || echo --earlier $(EARLIER)) $(BENCH)
+	$(BUILT)/dist/charter-bench --sizes $(SIZES) $$([ ! -x $(CERBOS) ] || echo --cerbos $(CERBOS)) $(BENCH)
 	$(if $(BENCH),,$(MAKE) --no-print-directory bench-actors && cat target/bench/actors.md >> target/bench/report.md)
-
-bench-writes: PARTS := commands,servers,replay,http,decision-log
-bench-writes: need-cargo need-cc ## measure commands, replay and checks at size M, without the long build of `bench`
-	$(CARGO) build $(FLAGS) --profile measure --package charter-cli --package charter-bench
-	$(BUILT)/measure/charter-bench --sizes M $(or $(BENCH),--repeats 3 --only $(PARTS))
 
 bench-actors: need-cargo need-cc ## only the part of `bench` for the actor node; writes target/bench/actors.md
 	@$(SETUP) seaweedfs || echo "NOT MEASURED: writes to SeaweedFS"
@@ -209,14 +200,6 @@ bench-actors: need-cargo need-cc ## only the part of `bench` for the actor node;
 	$(BUILT)/dist/examples/actor-bench --node $(BUILT)/dist/charter-actors \
 	  --counter crates/deploys/actors/examples/counter.wasm \
 	  $$([ ! -f target/guests/room.wasm ] || echo --room target/guests/room.wasm) | tee target/bench/actors.md
-
-$(EARLIER)/charter:
-	mkdir -p $(EARLIER)/source
-	git archive 7371cec | tar -x -C $(EARLIER)/source
-	cd $(EARLIER)/source && CARGO_TARGET_DIR=target $(CARGO) build $(FLAGS) --profile dist \
-	  --package charter-cli --package charter-bench
-	mv $(EARLIER)/source/target/dist/charter-bench $(EARLIER)/source/target/dist/charter $(EARLIER)
-	rm -r $(EARLIER)/source
 
 $(CERBOS):
 	npm install --silent --no-save --ignore-scripts --prefix target/tools/cerbos @cerbos/cerbos-linux-x64@0.55.0

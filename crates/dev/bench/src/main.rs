@@ -16,7 +16,6 @@ mod backups;
 mod baseline;
 mod charter;
 mod child;
-mod earlier;
 mod facts;
 #[cfg(feature = "peers")]
 mod in_process;
@@ -49,9 +48,6 @@ struct Cli {
     /// Measure only these parts, at every size
     #[arg(long, value_delimiter = ',')]
     only: Vec<Part>,
-    /// The same as `--only replay,tables`
-    #[arg(long, conflicts_with = "only")]
-    logs_alone: bool,
     #[command(flatten)]
     options: Options,
     #[command(subcommand)]
@@ -121,8 +117,6 @@ enum Part {
     Appends,
     /// Publishing and reading the stream, beside plain messages; at the first size only
     Stream,
-    /// The rows of the benchmark of 7371cec, beside that build
-    Earlier,
 }
 
 impl Part {
@@ -179,7 +173,6 @@ impl Cli {
     /// Returns the parts for a size. The largest sizes leave out what shows nothing new there and takes long.
     fn parts(&self, size: Size) -> &[Part] {
         match size {
-            _ if self.logs_alone => &[Part::Replay, Part::Tables],
             _ if !self.only.is_empty() => &self.only,
             Size::Xs | Size::S | Size::M => Part::value_variants(),
             Size::L => &[
@@ -263,7 +256,6 @@ fn bench(cli: &Cli) -> anyhow::Result<()> {
                 Part::Lists => served::lists::run(&mut report, world)?,
                 Part::Appends => appends::run(&mut report, world)?,
                 Part::Stream => stream::run(&mut report, options)?,
-                Part::Earlier => earlier::run(&mut report, world)?,
                 #[cfg(not(feature = "peers"))]
                 Part::Process => report.paragraph("Calls in one process need the feature `peers`."),
                 #[cfg(feature = "peers")]
@@ -288,10 +280,10 @@ fn bench(cli: &Cli) -> anyhow::Result<()> {
     finish_report(&mut report, &path, started)
 }
 
-/// Reports whether Charter and its peers give the same answers. A run of chosen parts or of logs alone leaves this out.
+/// Reports whether Charter and its peers give the same answers. A run of chosen parts leaves this out.
 #[cfg(feature = "peers")]
 fn compare_engines(cli: &Cli, report: &mut Report) -> anyhow::Result<()> {
-    if cli.only.is_empty() && !cli.logs_alone {
+    if cli.only.is_empty() {
         println!("X: do all engines agree?");
         in_process::conflict(report, &cli.options)?;
     }

@@ -33,9 +33,6 @@ pub(crate) struct Options {
     /// The program of SpiceDB, for the part `documents`. Without it, SpiceDB is not measured
     #[arg(long, value_name = "FILE")]
     pub(crate) spicedb: Option<PathBuf>,
-    /// The folder with `charter` and `charter-bench` of 7371cec. Without it, that build is not measured
-    #[arg(long, value_name = "FOLDER")]
-    pub(crate) earlier: Option<PathBuf>,
     /// The events of the young installation in the part `aging`. The old installation has ten times as many
     #[arg(long, value_name = "COUNT", default_value_t = 300_000)]
     pub(crate) aging_events: u64,

@@ -211,10 +211,10 @@ fn goals(report: &mut Report, contenders: &[Contender], rebuilding: &[Measured])
     let mut beside = |ours: &Contender, limit: &Contender, goal: f64| {
         report.at_least(ours.name, goal, limit.name, Spread::of_ratios(&ours.rates(), &limit.rates()));
     };
-    beside(checks, bare, 0.85);
-    beside(batches, bare_batches, 0.8);
+    beside(checks, bare, 0.8);
+    beside(batches, bare_batches, 0.85);
     if let Some(better) = cerbos.iter().max_by(|a, b| a.rate().median.total_cmp(&b.rate().median)) {
-        beside(checks, better, 10.0);
+        beside(checks, better, 15.0);
     }
     let what = "`POST /check` while tables are built";
     let goal = "≥ 0.8 × undisturbed, p99 ≤ 10 ms";

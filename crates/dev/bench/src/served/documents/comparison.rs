@@ -29,9 +29,19 @@ pub(super) struct Comparison<'a> {
 /// The rates of each contender in one row. A contender that the row leaves out has no rates.
 pub(super) struct Rates(Vec<Vec<f64>>);
 
+/// The rates that have a goal beside the peers.
+pub(super) struct QuestionRates {
+    pub(super) repeated_checks: Rates,
+    pub(super) lists: Rates,
+}
+
 impl Comparison<'_> {
-    /// Begins the table with the rows that change nothing. Returns the rates of a user's documents.
-    pub(super) fn measure_questions(&self, report: &mut Report, calls: &Calls) -> anyhow::Result<Rates> {
+    /// Begins the table with the rows that change nothing.
+    pub(super) fn measure_questions(
+        &self,
+        report: &mut Report,
+        calls: &Calls,
+    ) -> anyhow::Result<QuestionRates> {
         let names = self.contenders.iter().map(|contender| contender.name);
         report.head(&["requests a second"].into_iter().chain(names).collect::<Vec<_>>());
         let repeats = usize::from(self.world.options.repeats);
@@ -48,7 +58,8 @@ impl Comparison<'_> {
             })
         };
         measure("a random check", &calls.checks, CHECK_CALLERS)?;
-        measure("one of 100 repeated checks", &calls.checks[..REPEATED_CHECKS], CHECK_CALLERS)?;
+        let repeated_checks =
+            measure("one of 100 repeated checks", &calls.checks[..REPEATED_CHECKS], CHECK_CALLERS)?;
         measure("50 checks of one user", &calls.batches, LIST_CALLERS)?;
         measure("who reads a document", &calls.readers, LIST_CALLERS)?;
         let what =
@@ -60,7 +71,7 @@ impl Comparison<'_> {
                 || Ok(contender.load(self.world, &calls.readable_with_names, LIST_CALLERS)?.per_second);
             is_charter.then(load).transpose()
         })?;
-        Ok(lists)
+        Ok(QuestionRates { repeated_checks, lists })
     }
 
     /// Ends the table. `settle` waits for the work that Charter does after its responses.

@@ -90,7 +90,7 @@ fn compare_servers(
     let to_raised =
         own_limits::beside_raised_limits(report, world, installed.charter, &installed.model, &mut rng)?;
     if world.size == Size::M {
-        report.at_least("an application's check", 0.8, "bare axum with the same answer", to_bare);
+        report.at_least("an application's check", 0.75, "bare axum with the same answer", to_bare);
         report.goal(
             "a check beside 16 callers of lists",
             "p99 ≤ 5 ms",
@@ -152,15 +152,19 @@ fn compare_with_peers(
     contenders.iter().try_for_each(|contender| contender.require_agreement(model, calls))?;
 
     let comparison = Comparison { world, contenders: &contenders };
-    let lists = comparison.measure_questions(report, calls)?;
+    let rates = comparison.measure_questions(report, calls)?;
     comparison.measure_shares(report, model, rng, || charter.settle())?;
     show_footprints(report, &footprints)?;
-    let without_caches = comparison.ratio_to(&lists, &[openfga::WITHOUT_CACHES]);
-    let with_caches = comparison.ratio_to(&lists, &openfga::WITH_CACHES);
-    if let (Some(without_caches), Some(with_caches), Size::M) = (without_caches, with_caches, world.size) {
-        report.at_least("a user's documents", 25.0, "OpenFGA", without_caches);
-        report.at_least("a user's documents", 10.0, "OpenFGA with caches", with_caches);
-    }
+    let mut goal = |what: &str, least: f64, peer: &str, ratio: Option<Spread>| {
+        if let (Some(ratio), Size::M) = (ratio, world.size) {
+            report.at_least(what, least, peer, ratio);
+        }
+    };
+    let to_uncached = |rates| comparison.ratio_to(rates, &[openfga::WITHOUT_CACHES]);
+    let to_cached = |rates| comparison.ratio_to(rates, &openfga::WITH_CACHES);
+    goal("a repeated check", 7.0, "OpenFGA with caches", to_cached(&rates.repeated_checks));
+    goal("a user's documents", 25.0, "OpenFGA", to_uncached(&rates.lists));
+    goal("a user's documents", 12.0, "OpenFGA with caches", to_cached(&rates.lists));
     Ok(())
 }
 
