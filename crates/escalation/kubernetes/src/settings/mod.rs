@@ -148,11 +148,12 @@ fn is_default<T: Default + PartialEq>(value: &T) -> bool {
 }
 
 /// Stored settings have `deployment: null`. A map of namespaces without entries has always meant none, and refusing it
-/// would keep the roles that its author has commented out. Any other member without a value is a mistake.
+/// would keep the roles that its author has commented out. The same holds for `direct`. Any other member without a
+/// value is a mistake.
 fn may_lack_value(path: &[&str]) -> bool {
     matches!(
         path,
-        ["deployment" | "during_outages" | "job_image" | "namespaces" | "namespace_groups"]
+        ["deployment" | "direct" | "during_outages" | "job_image" | "namespaces" | "namespace_groups"]
             | ["direct", "max_duration" | "namespaces"]
     )
 }
