@@ -24,7 +24,7 @@ pub enum NotReady {
         /// The last event that is known to be lost.
         last: Offset,
     },
-    /// A restore with `--take-over` has continued the log in another store. Commands are refused.
+    /// A restore with `--take-over` has continued the log in another store. Commands and questions are refused.
     #[error(
         "a restore has replaced this installation: stop this server. If that was a mistake, \
          `charter system backup take-back` reverses it"

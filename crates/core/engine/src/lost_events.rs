@@ -1,5 +1,5 @@
-//! What a running server does once it is proven that the log was longer. The lost events may include revocations, so
-//! it neither decides nor appends.
+//! What a running server does once it is proven that its log lacks events: the log was longer, or continues in another
+//! store. Those events may include revocations, so the server neither decides nor appends.
 
 use crate::{engine::Engine, health::NotReady};
 use charter_events::Offset;
@@ -11,8 +11,10 @@ impl Engine {
         self.inner.health.fail(NotReady::EventsLost { first, last });
     }
 
-    /// Reports that a restore has continued the log elsewhere. Commands are refused until the server is restarted.
+    /// Reports that a restore has continued the log elsewhere. Commands and questions are refused until the server is
+    /// restarted.
     pub fn report_replacement(&self) {
+        self.inner.connectivity.record_lost_events();
         self.inner.health.fail(NotReady::Replaced);
     }
 }

@@ -15,7 +15,7 @@ use axum::{
     response::{IntoResponse, Response},
 };
 use charter_authzen as authzen;
-use charter_control::{Authenticated, ClientKey, Freshness, PreviewSlot};
+use charter_control::{Authenticated, ClientKey, Freshness, NotReady, PreviewSlot};
 use charter_events::{CorePermission, Head, Offset, PermissionKey, Scope, Timestamp, UserId};
 use charter_http_core::{
     app::App,
@@ -236,7 +236,12 @@ fn with_rate_limit_headers(mut response: Response, rate_limits: &RateLimitStatus
 fn require_recent_policy(app: &App, route: &RouteRule) -> Result<(), Problem> {
     let accepts_stale_policy = route.gate == Gate::Public || route.has(Mark::ServedWhenStale);
     match app.control.freshness() {
-        Freshness::TooStale { .. } if !accepts_stale_policy => Err(Problem::unavailable()),
+        Freshness::TooStale { .. } if !accepts_stale_policy => Err(match app.control.readiness().not_ready {
+            Some(cause @ (NotReady::EventsLost { .. } | NotReady::Replaced)) => {
+                Problem::overloaded(codes::UNAVAILABLE, cause.to_string())
+            }
+            _ => Problem::unavailable(),
+        }),
         _ => Ok(()),
     }
 }
