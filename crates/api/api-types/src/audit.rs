@@ -247,6 +247,9 @@ pub struct ReusedName {
     pub holder: Uuid,
     /// The ids of the last ten others that have had the name, the latest first.
     pub others: Vec<Uuid>,
+    /// Whether a user who has been erased had the name too. That user is not among `others`.
+    #[serde(default)]
+    pub had_erased_holder: bool,
 }
 
 /// A group, role or object that an entry is about. It may no longer exist.

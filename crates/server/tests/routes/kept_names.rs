@@ -153,3 +153,22 @@ async fn no_name_is_kept_by_default_or_after_an_explicit_erasure() {
         assert!(!company.record_exists().await);
     }
 }
+
+#[tokio::test]
+async fn answer_about_a_new_holder_says_that_an_erased_user_had_the_name() {
+    let company = Company::with_leaver(0, None).await;
+    let api = &company.api;
+    company.pass_days(31).await;
+    api.user_without_token("lena").await;
+    let reused_since = async |from: u64, user: &str| {
+        let path = format!("/history/periods?from={from}&user={user}");
+        api.admin("GET", &path, Value::Null).await.ok(200).body["reused_names"].clone()
+    };
+
+    let reused =
+        json!([{"name": "lena", "holder": api.id_of("lena"), "others": [], "had_erased_holder": true}]);
+    assert_eq!(reused_since(0, "lena").await, reused);
+    api.grant("user:lena", &[RESTART], "server:s1").await;
+    assert_eq!(reused_since(api.head().get(), "lena").await, Value::Null);
+    assert_eq!(reused_since(0, "ada").await, Value::Null);
+}

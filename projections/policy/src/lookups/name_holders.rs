@@ -31,6 +31,9 @@ pub struct NameHolder {
     /// The others that have had the name at any time, the latest first. It is empty if the holder had the name in the
     /// span that was asked about.
     pub others: Vec<Uuid>,
+    /// Whether the span begins before the holder got the name, and an erased user has had the name. When the erased
+    /// user had the name does not count, because that time would tell who they were.
+    pub had_erased_holder: bool,
 }
 
 /// Why a name has no meaning.
@@ -65,7 +68,7 @@ impl Policy {
         span: Option<RangeInclusive<Offset>>,
     ) -> Result<NameHolder, NoNameHolder> {
         if let Some(id) = self.id_written_as(name) {
-            return Ok(NameHolder { id, others: Vec::new() });
+            return Ok(NameHolder { id, others: Vec::new(), had_erased_holder: false });
         }
         let tenures = self.tenures_of(name);
         let overlaps = |tenure: &&Tenure| {
@@ -73,15 +76,29 @@ impl Policy {
                 tenure.since <= *span.end() && tenure.until.is_none_or(|until| until > *span.start())
             })
         };
+        let found = |id: Uuid, others: &[Uuid]| {
+            let has_name_from_start = |tenure: &Tenure| {
+                tenure.holder == id && span.as_ref().is_some_and(|span| tenure.since <= *span.start())
+            };
+            let had_erased_holder =
+                !tenures.iter().any(has_name_from_start) && self.has_nameless_holder(name);
+            NameHolder { id, others: others.to_vec(), had_erased_holder }
+        };
         match *holders(tenures.iter().filter(overlaps)) {
             [] => {}
-            [id] => return Ok(NameHolder { id, others: Vec::new() }),
+            [id] => return Ok(found(id, &[])),
             ref several => return Err(NoNameHolder::Several(several.to_vec())),
         }
         match *holders(tenures.iter()) {
             [] => Err(NoNameHolder::Unknown),
-            [id, ref others @ ..] => Ok(NameHolder { id, others: others.to_vec() }),
+            [id, ref others @ ..] => Ok(found(id, others)),
         }
+    }
+
+    /// Whether an erased user had a name, and their names are not kept.
+    fn has_nameless_holder(&self, name: PastName<'_>) -> bool {
+        let PastName::User { tags, kept, .. } = name else { return false };
+        self.erased_holders_of(tags).iter().any(|user| !kept.contains(user))
     }
 
     /// Returns the erased users who had a name with one of these tags.

@@ -105,11 +105,12 @@ impl<'a> PastNames<'a> {
         match self.newest.holder_of_name(name, self.span.clone()) {
             Ok(mut found) => {
                 found.others.truncate(LISTED_MAX);
-                if !found.others.is_empty() {
+                if !found.others.is_empty() || found.had_erased_holder {
                     self.reused.push(dto::ReusedName {
                         name: text.to_owned(),
                         holder: found.id,
                         others: found.others,
+                        had_erased_holder: found.had_erased_holder,
                     });
                 }
                 Ok(found.id)

@@ -159,12 +159,17 @@ pub(crate) fn of_comparison(
         )
 }
 
-pub(crate) fn other_holders(ReusedName { name, holder, others }: &ReusedName) -> String {
-    let others: Vec<String> = others.iter().map(ToString::to_string).collect();
-    format!(
-        "The name `{name}` means {holder} here. At other times it meant {}, which you can name by id.",
-        others.join(" and ")
-    )
+pub(crate) fn other_holders(reused: &ReusedName) -> String {
+    let mut sentences = vec![format!("The name `{}` means {} here.", reused.name, reused.holder)];
+    if !reused.others.is_empty() {
+        let others: Vec<String> = reused.others.iter().map(ToString::to_string).collect();
+        sentences
+            .push(format!("At other times it meant {}, which you can name by id.", others.join(" and ")));
+    }
+    if reused.had_erased_holder {
+        sentences.push("A user who has been erased had the name too, and is found only by id.".to_owned());
+    }
+    sentences.join(" ")
 }
 
 fn in_words(version: AsOf) -> String {
