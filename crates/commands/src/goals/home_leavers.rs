@@ -1,8 +1,8 @@
 //! Lets a manager of a home remove a user from that home, and give the user's objects to an heir.
 //!
 //! The guards judge the manager on the home, as they do for a customer, so the manager need not hold the `*` of an
-//! owner. Behind an object whose inheritance is off, the manager takes over only what an ordinary transfer would let
-//! them. What stays with the user is counted in the result.
+//! owner. Behind an object whose inheritance is off, and under a deny that they can't revoke, the manager takes over
+//! only what an ordinary transfer would let them. What stays with the user is counted in the result.
 //!
 //! Refusals: `not_found`; `forbidden` without `core.group.manage` or `core.object.transfer` on the home; `not_held` or
 //! `outlives_holder`; `invalid_state` for the heir; `limit_exceeded`.
@@ -15,12 +15,12 @@ use super::{
 use crate::{
     Code, Command, Guard, Refusal, RemoveMember, RevokeGrant, TransferObject, WithdrawEligibility,
     authorize::{can_see, has_global, require_permission},
-    delegation::{items, require_content_held, require_held},
+    delegation::{items, require_content_held, require_grant_held, require_held},
     groups::removal_guard::require_may_remove_from_home,
 };
 use charter_events::{
-    CorePermission, GrantId, GroupId, ObjectId, ObjectType, PermissionKey, Reach, Scope, UserId,
-    names::ANY_TYPE,
+    CorePermission, Effect, GrantId, GroupId, ObjectId, ObjectType, PermissionKey, Reach, Scope, Subject,
+    UserId, names::ANY_TYPE,
 };
 use charter_policy::{FOLDER_PERMISSIONS, PermissionView, Policy, RequiredDuration};
 use std::collections::BTreeSet;
@@ -97,6 +97,7 @@ impl StagedChanges<'_, '_> {
         };
         let bound_groups = groups_giving_access(&policy, user, home).into_iter().filter(is_bound);
         remnants.extend(bound_groups.map(Remnant::Membership));
+        remnants.retain(|it| !matches!(it, Remnant::Membership(group) if only_denies(&policy, *group)));
         self.count_following_changes("user", remnants.len())?;
 
         let manager = self.ctx.caller.user().filter(|caller| *caller != user);
@@ -108,7 +109,7 @@ impl StagedChanges<'_, '_> {
                 Remnant::Object(object) if !self.can_inherit(heir, Scope::Object(object)) => {
                     (false, &mut removal.left_behind.objects)
                 }
-                Remnant::Object(object) if is_managed(object) => {
+                Remnant::Object(object) if is_managed(object) && self.may_overrule_denies(object, heir) => {
                     removal.managed_objects.push(object);
                     (true, &mut removal.left_behind.objects)
                 }
@@ -145,6 +146,21 @@ impl StagedChanges<'_, '_> {
         Ok(removal)
     }
 
+    /// Whether the caller could revoke each deny to themselves or to the heir that reaches an object. An owner's grant
+    /// ends or outranks those denies.
+    fn may_overrule_denies(&self, object: ObjectId, heir: UserId) -> bool {
+        let policy = self.policy();
+        let users = self.ctx.caller.user().into_iter().chain([heir]);
+        let subjects: BTreeSet<Subject> = users
+            .flat_map(|user| policy.groups_of(user).map(Subject::Group).chain([Subject::User(user)]))
+            .collect();
+        let scopes = policy.ancestors(object).chain([object]).map(Scope::Object).chain([Scope::Global]);
+        scopes
+            .flat_map(|scope| subjects.iter().flat_map(move |subject| policy.grants_at_for(scope, *subject)))
+            .filter(|grant| grant.effect == Effect::Deny && !grant.has_ended(self.ctx.now))
+            .all(|deny| require_grant_held(policy, self.ctx, &deny, PERMANENT).is_ok())
+    }
+
     /// Whether the guards would accept a command from the caller.
     fn may_send(&mut self, command: impl Into<Command>) -> bool {
         crate::decide(self.staged.policy(), &command.into(), &mut self.ctx.for_next_command()).is_ok()
@@ -173,6 +189,16 @@ impl StagedChanges<'_, '_> {
                 refusal.describe_not_held("the heir would gain permissions that you don't have on this home")
             })
     }
+}
+
+/// Whether a group has a deny and gives nothing. Leaving such a group could only give a user access.
+fn only_denies(policy: &Policy, group: GroupId) -> bool {
+    let subject = Subject::Group(group);
+    let mut grants = policy.grants_of(subject).chain(policy.potential_grants_of(subject)).peekable();
+    grants.peek().is_some()
+        && grants.all(|grant| grant.effect == Effect::Deny)
+        && policy.ceilings_excepting(group).next().is_none()
+        && policy.eligibilities_naming(group.as_uuid()).next().is_none()
 }
 
 /// Whether a permission lets a user work with objects of a type, and not just share and arrange them. For apps and sets

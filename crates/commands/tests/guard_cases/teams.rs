@@ -6,11 +6,11 @@ use crate::{
     commands::*,
     fixture::*,
     goals::{changes, named},
-    homes::{MANAGER, to_group},
+    homes::{MANAGER, group_in, to_group},
     removals::{home_team, issued},
 };
 use charter_commands::{goals::*, *};
-use charter_events::{EscalationRules, GroupId, Scope, Subject};
+use charter_events::{Effect, EscalationRules, GroupId, Scope, Subject};
 use charter_policy::{Caller, Policy};
 use charter_testkit::{at, history::parsed, ids};
 
@@ -117,6 +117,35 @@ cases! {
         assert_eq!(w.policy.object(server("o")).unwrap().owner, Some(user("c")));
         assert_eq!(w.policy.grant_count_of(Subject::User(user("b"))), 0);
         assert_eq!(w.policy.joined_groups_of(user("b")).count(), 0);
+    }
+
+    fn heir_gets_no_object_on_which_the_manager_is_denied() {
+        for heir in ["a", "c"] {
+            let mut w = open_team();
+            w.ok("root", issue("a", &[SERVER_KEYS, &[TRANSFER]].concat(), on_folder("f")));
+            w.ok("root", deny("c", &[START], on_server("o")));
+            assert_eq!(w.decide(&Caller::of(user("a")), leaver("b", heir)).unwrap().items[0].left_behind, LeftBehind::NOTHING);
+            w.ok("root", deny("a", &[START], on_server("o")));
+
+            let removed = w.ok("a", leaver("b", heir));
+
+            assert_eq!(removed.items[0].left_behind.objects, 1);
+            assert_eq!(w.policy.object(server("o")).unwrap().owner, Some(user("b")));
+        }
+    }
+
+    fn leaver_of_a_home_stays_in_a_group_that_only_denies() {
+        let mut w = open_team();
+        w.ok("root", issue("a", &[SERVER_KEYS, &[TRANSFER]].concat(), on_folder("f")));
+        let temps = w.ok("a", group_in(ids::folder("f"), "temps")).created.unwrap().into();
+        w.ok("a", add(temps, "d"));
+        w.ok("b", IssueGrant { effect: Effect::Deny, ..to_group(temps, &[START], on_server("o")) });
+        w.ok("a", issue("d", &[START], on_folder("f")));
+
+        w.ok("a", leaver("d", "a"));
+
+        assert!(w.policy.is_member(temps, user("d")));
+        assert_eq!(w.policy.grant_count_of(Subject::User(user("d"))), 0);
     }
 
     fn private_object_stays_with_the_leaver_unless_they_name_the_heir_themselves() {

@@ -142,11 +142,9 @@ async fn remove_user(app: &App, folder: &str, user: &str, heir: &str) -> Outcome
     } else if result.get("left_behind").is_some() {
         format!("{user} is only partly removed from {folder}.")
     } else if is_unchanged {
-        format!("{user} had no group, grant or object in {folder}.")
+        format!("{user} had no access of their own in {folder}.")
     } else {
-        format!(
-            "{user} has no group, grant or object in {folder} any more. Their objects there went to {heir}."
-        )
+        format!("{user} has no access of their own in {folder} any more. Their objects there went to {heir}.")
     };
     app.out.value(&response.body, || summary)?;
     for warning in warnings_of(&response.body) {
