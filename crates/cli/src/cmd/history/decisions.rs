@@ -10,6 +10,7 @@ use crate::{
         decision_log_text::what_is_missing,
         heading::{Heading, HeadingArgs, other_holders},
         names::{parse_permission, user_name},
+        object_names,
         table_layouts::{GRANT, scope_name},
         times::{parse_first_version, parse_last_version},
         values::counted,
@@ -125,7 +126,9 @@ impl DecisionFilterArgs {
         if let Some(caller) = &self.caller {
             query.push(("caller", user_name(client, caller).await?));
         }
-        query.extend(self.object.map(|object| ("object", object)));
+        query.extend(
+            object_names::resolve_optional(client, self.object).await?.map(|object| ("object", object)),
+        );
         query.extend(self.permission.map(|key| ("permission", key.to_string())));
         query.extend(self.grant.map(|grant| ("grant", grant.to_string())));
         query.extend(self.verdict.map(|verdict| ("verdict", verdict)));

@@ -9,6 +9,7 @@ use crate::{
         escalation_requests::{seconds_within_maximum, warn_about_denies},
         lists::list,
         names::user_name,
+        object_names,
     },
     example::example,
     exit::{Exit, Failure, Outcome},
@@ -198,7 +199,7 @@ pub(crate) async fn run(app: &App, args: Args) -> Outcome {
             client,
             EscalationCreate {
                 role: args.to,
-                scope: args.on,
+                scope: object_names::resolve_optional(client, args.on).await?,
                 break_glass: args.break_glass,
                 ..EscalationCreate::default()
             },

@@ -8,7 +8,7 @@ use super::escalate;
 use crate::{
     app::App,
     client::{Client, route},
-    cmd::shared::names::parse_permission,
+    cmd::shared::{names::parse_permission, object_names},
     example::example,
     exit::{Exit, Failure, Outcome},
     output::{TableLayout, as_sent, column},
@@ -109,9 +109,10 @@ pub(crate) async fn run(app: &App, verb: Verb) -> Outcome {
 }
 
 async fn ask(app: &App, client: &Client, args: Ask) -> Outcome<()> {
+    let object = object_names::resolve(client, &args.object).await?;
     let by_eligibility = EscalationCreate {
         role: args.role.clone(),
-        scope: Some(args.object.clone()),
+        scope: Some(object.clone()),
         seconds: args.seconds.unwrap_or_default(),
         reason: app.reason().unwrap_or_default(),
         ..EscalationCreate::default()
@@ -129,7 +130,7 @@ async fn ask(app: &App, client: &Client, args: Ask) -> Outcome<()> {
         return escalate::report_as(app, "Request", &client.post("/escalations", &by_eligibility).await?);
     }
     let body = AccessRequestCreate {
-        object: args.object,
+        object,
         permissions: args.role.is_none().then_some(args.permissions),
         role: args.role,
         seconds: args.seconds,
@@ -155,7 +156,8 @@ async fn fits_eligibility(client: &Client, request: &EscalationCreate) -> Outcom
 }
 
 async fn roles(app: &App, client: &Client, object: &str, permission: Option<PermissionKey>) -> Outcome<()> {
-    let ObjectReference { object_type, name } = ObjectReference::parse(object)
+    let object = object_names::resolve(client, object).await?;
+    let ObjectReference { object_type, name } = ObjectReference::parse(&object)
         .ok_or_else(|| Failure::usage(format!("write the object as `type:id`, such as server:{object}")))?;
     let query: Vec<_> = permission.map(|key| ("permission", key.to_string())).into_iter().collect();
     let response = client.get(&route(&["objects", object_type, name, "request-options"])?, &query).await?;
