@@ -26,6 +26,10 @@ pub(super) fn contains(now: &Value, earlier: &Value) -> bool {
             let mut rest = now.iter();
             earlier.iter().all(|item| rest.any(|now| contains(now, item)))
         }
+        // The earlier sentence gave the length that was asked for as the length of the grant.
+        (Value::String(now), Value::String(earlier)) => {
+            *now == earlier.replace("granted a request for", "granted a request that asked for")
+        }
         _ => now == earlier,
     }
 }

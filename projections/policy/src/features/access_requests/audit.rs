@@ -17,9 +17,12 @@ pub(super) fn details(before: &Policy, event: AccessRequestEvent<'_>) -> AuditDe
         AccessRequestEvent::Opened(e) => {
             AuditDetails::of(format!("asked for {what}")).new_value("reason", e.reason.as_str())
         }
-        AccessRequestEvent::Granted(e) => AuditDetails::of(format!("granted a request for {what}"))
-            .new_value("grant", e.grant.to_string())
-            .new_value("reason", e.reason.as_str()),
+        // The grant may be shorter than the request, and only the grant's own event has its end.
+        AccessRequestEvent::Granted(e) => {
+            AuditDetails::of(format!("granted a request that asked for {what}"))
+                .new_value("grant", e.grant.to_string())
+                .new_value("reason", e.reason.as_str())
+        }
         AccessRequestEvent::Declined(e) => {
             AuditDetails::of(format!("declined a request for {what}")).new_value("reason", e.reason.as_str())
         }
