@@ -102,6 +102,10 @@ impl Api {
         Ok(Statement { api: self, cursor, receipts: Vec::new(), container })
     }
 
+    pub(crate) fn note_restore(&self) {
+        self.was_restored.store(true, Ordering::Relaxed);
+    }
+
     /// Returns once that Charter has lost changes, after which everything must be compared.
     pub(crate) fn take_restore(&self) -> bool {
         self.was_restored.swap(false, Ordering::Relaxed)
@@ -120,7 +124,7 @@ impl Api {
             Err(error) if error.code() == Some("version_not_reached") => {
                 if seen.unreached_since.get_or_insert_with(Instant::now).elapsed() > RESTORED_AFTER {
                     *seen = Seen::default();
-                    self.was_restored.store(true, Ordering::Relaxed);
+                    self.note_restore();
                 }
             }
             Err(_) => {}

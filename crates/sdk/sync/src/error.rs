@@ -47,6 +47,11 @@ impl Error {
         }
     }
 
+    /// Whether the server does not accept the token.
+    pub(crate) fn is_of_token(&self) -> bool {
+        matches!(self, Self::Charter(error) if error.status() == Some(StatusCode::UNAUTHORIZED))
+    }
+
     /// Returns the side that has failed, as the metrics name it.
     pub(crate) const fn side(&self) -> &'static str {
         match self {

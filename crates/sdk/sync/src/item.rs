@@ -109,6 +109,13 @@ impl Item {
         user_in(&self.terms())
     }
 
+    /// Returns the subject of a grant, or the group of a group's or a membership's item, as `group:<slug>`.
+    pub(crate) fn subject(&self) -> Option<String> {
+        let terms = self.terms();
+        let group = text(&terms, "slug").or_else(|| text(&terms, "group"));
+        group.map(|slug| format!("group:{slug}")).or_else(|| text(&terms, "subject").map(str::to_owned))
+    }
+
     /// Whether the item describes a user who may act.
     pub(crate) fn is_active_user(&self) -> bool {
         self.kind == Kind::User && self.terms().get("active") == Some(&true.into())

@@ -5,5 +5,7 @@ mod database;
 mod guide;
 mod model;
 mod random;
+mod refusals;
+mod restores;
 mod rules;
 mod tracker;

@@ -16,7 +16,7 @@ const ROWS: &str = "
     INSERT INTO tasks VALUES (11, 1, false, NULL), (12, 1, true, NULL), (21, 2, false, 3);
     INSERT INTO shares VALUES (12, 3);";
 
-async fn loaded(kind: Kind) -> Tracker {
+pub(super) async fn loaded(kind: Kind) -> Tracker {
     let mut tracker = Tracker::start(kind).await;
     tracker.database.run(ROWS).await;
     tracker.sync();
@@ -36,7 +36,7 @@ async fn mark(tracker: &mut Tracker, statements: &str, mark: &str) {
     assert!(is_done.is_ok(), "{}", tracker.log());
 }
 
-async fn wait_for_log(tracker: &Tracker, text: &str) {
+pub(super) async fn wait_for_log(tracker: &Tracker, text: &str) {
     let is_logged = eventually(text, 60, async || tracker.log().contains(text)).await;
     assert!(is_logged.is_ok(), "{text} is not in {}", tracker.log());
 }

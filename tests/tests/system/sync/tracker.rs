@@ -5,6 +5,7 @@ use charter_tests::{Background, Caller, DatabaseKind, Installation, Server};
 use serde_json::{Value, json};
 use std::{
     fs::{self, File},
+    path::PathBuf,
     process::{Command, Output},
 };
 use tempfile::TempDir;
@@ -140,6 +141,10 @@ impl Tracker {
 
     pub(super) fn kill_server(&mut self) {
         self.server.take().unwrap().kill().unwrap();
+    }
+
+    pub(super) fn data_folder(&self) -> PathBuf {
+        self.installation.data_folder(0)
     }
 
     pub(super) async fn restart_server(&mut self) {

@@ -1,6 +1,7 @@
 //! Makes Charter equal to the tables for one job.
 
 mod dry_run;
+mod lesser;
 mod order;
 mod repairs;
 mod round;
@@ -88,7 +89,7 @@ pub(crate) async fn run(context: &Context, reader: &mut Reader, job: &Job) -> Re
 }
 
 /// Returns the repairs that don't wait for the wider job. A revocation never waits for another container, but the
-/// grants on a moved object stay, because the other container may have their rows.
+/// grants on a moved object stay, because the other container may have their rows. So do a removed member's shares.
 fn before_widening(job: &Job, findings: &mut Findings) -> Vec<Differing> {
     let Findings { found, wider, .. } = findings;
     let activated = found.differing.iter().filter(|it| order::activates_user(it));
@@ -98,7 +99,9 @@ fn before_widening(job: &Job, findings: &mut Findings) -> Vec<Differing> {
         it.item.is_removal && matches!(it.item.kind, Kind::Allow | Kind::CustomerMember) && !is_on_moved
     };
     if wider.places().ne(job.places()) {
-        first.extend(found.differing.extract_if(.., is_revocation));
+        let has_moves = !wider.moved.is_empty();
+        let sparing_moved = |it: Differing| order::shutting_out(&it).filter(|_| has_moves).unwrap_or(it);
+        first.extend(found.differing.extract_if(.., is_revocation).map(sparing_moved));
     }
     first
 }

@@ -3,10 +3,11 @@
 
 use super::dry_run::{Differing, PAGE_ITEMS};
 use crate::{
-    item::{Item, Kind, terms_of},
+    item::{Item, Kind, terms_of, text},
     report::Outcome,
 };
-use serde_json::{Value, json};
+use serde_json::json;
+use std::collections::BTreeSet;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Step {
@@ -19,6 +20,8 @@ enum Step {
     /// An owner must be a member, so members come this early where that exposes nothing.
     EarlyMembers,
     Objects,
+    /// The removal of a customer's member ends their shares there, so it waits until the moved objects have left.
+    ClearMembers,
     Denies,
     Members,
     Allows,
@@ -32,9 +35,59 @@ enum Step {
 pub(super) fn in_order(differing: Vec<Differing>, is_all_new: bool) -> Vec<Differing> {
     let members =
         if is_all_new || differing.len() <= PAGE_ITEMS { Step::EarlyMembers } else { Step::Members };
+    let has_moves = differing.iter().any(is_move);
     let mut repairs: Vec<Differing> = differing.into_iter().flat_map(with_suspension).collect();
-    repairs.sort_by_cached_key(|repair| step_of(repair, members));
+    let mut removals = Step::RemoveMembers;
+    if has_moves {
+        let shut_out: Vec<Differing> = repairs.iter().filter_map(shutting_out).collect();
+        repairs.extend(shut_out);
+        removals = Step::ClearMembers;
+    }
+    repairs.sort_by_cached_key(|repair| step_of(repair, members, removals));
     repairs
+}
+
+pub(super) fn is_move(repair: &Differing) -> bool {
+    repair.item.kind == Kind::Object && repair.changes("parent")
+}
+
+/// For the removal of a customer's member, returns the repair that only takes the user out of the customer's members.
+/// That ends all their access there, but keeps their shares and objects.
+pub(super) fn shutting_out(repair: &Differing) -> Option<Differing> {
+    if repair.item.kind != Kind::CustomerMember || !repair.item.is_removal {
+        return None;
+    }
+    let terms = repair.item.terms();
+    let group = format!("{}/members", text(&terms, "customer")?);
+    let item =
+        Item::removal(Kind::GroupMember, &terms_of(json!({"group": group, "user": terms.get("user")})));
+    Some(Differing { item, outcome: Outcome::Removed, changed: Vec::new() })
+}
+
+/// Takes out the repairs that lift a deny while another deny with the same subject or scope is still to be made. The
+/// other deny may be the same row after an edit, and Charter may refuse it. Returns whether there were such repairs.
+pub(super) fn postpone_lifts(differing: &mut Vec<Differing>) -> bool {
+    let denies = || differing.iter().map(|it| &it.item).filter(|it| it.kind == Kind::Deny);
+    let new_denies = || denies().filter(|it| !it.is_removal);
+    let subjects: BTreeSet<String> = new_denies().filter_map(Item::subject).collect();
+    let scopes: BTreeSet<Box<str>> = new_denies().filter_map(|it| it.place.clone()).collect();
+    let stays = |item: &Item| {
+        item.kind == Kind::Deny
+            && item.is_removal
+            && (item.subject().is_some_and(|it| subjects.contains(&it))
+                || item.place.as_ref().is_some_and(|it| scopes.contains(it)))
+    };
+    // The deletion of a group would end its deny too.
+    let denied: BTreeSet<String> = denies().filter(|it| stays(it)).filter_map(Item::subject).collect();
+    let groups = differing.iter().map(|it| &it.item).filter(|it| it.kind == Kind::Group && it.is_removal);
+    let kept_groups: BTreeSet<String> =
+        groups.filter_map(Item::subject).filter(|it| denied.contains(it)).collect();
+    let is_of_kept_group = |item: &Item| {
+        matches!(item.kind, Kind::Group | Kind::GroupMember)
+            && item.is_removal
+            && item.subject().is_some_and(|it| kept_groups.contains(&it))
+    };
+    differing.extract_if(.., |it| stays(&it.item) || is_of_kept_group(&it.item)).count() > 0
 }
 
 /// Whether a repair gives a suspended or deleted user their access back.
@@ -48,14 +101,15 @@ pub(super) fn suspension(user: &Item) -> Differing {
     Differing { item, outcome: Outcome::Changed, changed: Vec::new() }
 }
 
-fn step_of(repair: &Differing, members: Step) -> Step {
+fn step_of(repair: &Differing, members: Step, removals: Step) -> Step {
     match (repair.item.kind, repair.item.is_removal) {
         (Kind::User, _) if activates_user(repair) => Step::ActivateUsers,
         (Kind::User, _) => Step::SuspendOrCreateUsers,
         (Kind::Customer, false) => Step::Customers,
         (Kind::Group, false) => Step::Groups,
         (Kind::Allow, true) => Step::RevokeAllows,
-        (Kind::CustomerMember | Kind::GroupMember, true) => Step::RemoveMembers,
+        (Kind::CustomerMember, true) => removals,
+        (Kind::GroupMember, true) => Step::RemoveMembers,
         (Kind::Object, false) => Step::Objects,
         (Kind::Deny, false) => Step::Denies,
         (Kind::CustomerMember | Kind::GroupMember, false) => members,
@@ -77,29 +131,4 @@ fn with_suspension(repair: Differing) -> Vec<Differing> {
         return vec![repair];
     }
     vec![suspension(item), repair]
-}
-
-/// Returns what can still be done for an object whose repair was refused, best first. A former owner must lose the
-/// object even if the new owner is refused, and the object must become private even if it can't move.
-pub(super) fn lesser_repairs(refused: &Differing) -> Vec<Item> {
-    if refused.item.kind != Kind::Object || refused.item.is_removal {
-        return Vec::new();
-    }
-    let mut lesser = Vec::new();
-    let mut terms = refused.item.terms();
-    let is_new = refused.outcome == Outcome::Created;
-    if terms.get("owner").is_some_and(Value::is_string) && (is_new || refused.changes("owner")) {
-        terms.insert("owner".to_owned(), Value::Null);
-        lesser.push(refused.item.with_terms(&terms));
-    }
-    terms.retain(|member, value| match member.as_str() {
-        "type" | "external_id" => true,
-        "owner" => value.is_null() && refused.changes("owner"),
-        "inherits" => *value == false && refused.changes("inherits"),
-        _ => false,
-    });
-    if terms.len() > 2 {
-        lesser.push(refused.item.with_terms(&terms));
-    }
-    lesser
 }

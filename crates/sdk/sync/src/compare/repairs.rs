@@ -2,7 +2,8 @@
 
 use super::{
     dry_run::{Differing, PAGE_ITEMS, send_valid_items},
-    order::{in_order, lesser_repairs},
+    lesser::lesser_repairs,
+    order::in_order,
 };
 use crate::{
     api::Statement,
@@ -96,8 +97,8 @@ impl<'a> Repairs<'a> {
     }
 }
 
-/// An admission and a removal clear what the member has in the customer, and a move can end grants.
+/// An admission and a removal clear what the member has in the customer, and a move or a new owner can end grants.
 fn has_side_effects(repair: &Differing) -> bool {
     repair.item.kind == Kind::CustomerMember
-        || (repair.outcome == Outcome::Changed && repair.changes("parent"))
+        || (repair.outcome == Outcome::Changed && (repair.changes("parent") || repair.changes("owner")))
 }

@@ -2,7 +2,7 @@
 
 use super::{
     dry_run::{Differing, Found},
-    order::activates_user,
+    order::{activates_user, is_move, postpone_lifts},
 };
 use crate::{
     api::{Beginning, Statement},
@@ -41,7 +41,7 @@ pub(super) struct Findings {
     pub(super) places_of_users: BTreeSet<Part>,
     /// Whether Charter has none of the job's places yet.
     pub(super) is_all_new: bool,
-    /// Whether a customer's removal waits until its moved objects have left.
+    /// Whether a customer's removal waits until its moved objects have left, or a deny stays until another is made.
     pub(super) has_postponed: bool,
 }
 
@@ -79,6 +79,9 @@ impl<'a> Round<'a> {
             (Kind::Deny, true) => !found.invalid.lacks_deny,
             _ => true,
         });
+        if self.context.lock.is_some() {
+            findings.has_postponed |= postpone_lifts(&mut found.differing);
+        }
         Ok(findings)
     }
 
@@ -177,7 +180,6 @@ impl<'a> Round<'a> {
             !(is_deletion(it) && it.item.place.as_deref().is_some_and(|it| elsewhere.contains_key(it)))
         });
 
-        let is_move = |it: &Differing| it.item.kind == Kind::Object && it.changes("parent");
         let is_removal_of_customer = |it: &Differing| it.item.kind == Kind::Customer && it.item.is_removal;
         if self.context.lock.is_some() && (!elsewhere.is_empty() || found.differing.iter().any(is_move)) {
             findings.has_postponed =

@@ -26,10 +26,9 @@ pub(crate) struct Pass {
 
 pub(crate) async fn survey(context: &Context, reader: &mut Reader) -> Result<Pass, Error> {
     let file = context.file();
-    let of_containers = match file.source_of_containers() {
-        Some(Source::Customers) => Beginning { kinds: vec!["customer"], ..dry_run(context) },
-        _ => Beginning { types: file.container_type.as_deref().into_iter().collect(), ..dry_run(context) },
-    };
+    // A container that is no customer counts too, because no other job looks into it.
+    let of_containers =
+        Beginning { types: file.container_type.as_deref().into_iter().collect(), ..dry_run(context) };
     let mut of_containers = context.api().begin(&of_containers).await?;
     // Without `split_by` in the statement about users, the server would walk through all objects.
     let mut of_users = context.api().begin(&Beginning { kinds: vec!["user"], ..dry_run(context) }).await?;

@@ -69,7 +69,7 @@ impl Leader {
         }
     }
 
-    /// Works until the lock is lost.
+    /// Works until the lock is lost, or the token is refused.
     pub(super) async fn run(&mut self) -> Result<Infallible, Error> {
         let mut next_look = Instant::now();
         loop {
@@ -85,6 +85,7 @@ impl Leader {
                 self.advance_pass();
             }
             match tokio::time::timeout_at(next_look.into(), self.workers.next()).await {
+                Ok(Finished::Survey(Err(error))) if error.is_of_token() => return Err(error),
                 Ok(Finished::Survey(result)) => self.surveyed(result),
                 Ok(Finished::Task(task, result)) => self.finished(*task, result)?,
                 Err(_) => {}
@@ -163,7 +164,7 @@ impl Leader {
     fn finished(&mut self, task: Task, result: Result<Compared, Error>) -> Result<(), Error> {
         match result {
             // The task's parts stay among the running parts, so that they are marked again.
-            Err(error @ Error::LockLost(_)) => return Err(error),
+            Err(error) if matches!(error, Error::LockLost(_)) || error.is_of_token() => return Err(error),
             Err(error) => {
                 self.schedule.finish(&task);
                 self.failed(task, &error);

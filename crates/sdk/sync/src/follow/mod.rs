@@ -2,6 +2,7 @@
 
 mod faults;
 mod leader;
+mod restores;
 
 use crate::{
     context::{Context, Settings},
@@ -21,16 +22,22 @@ const PAUSE: Duration = Duration::from_secs(1);
 /// Follows the marks, and compares everything at the start and at the file's interval. It waits through every outage.
 ///
 /// # Errors
-/// Only for a mistake in the file that shows before the first comparison.
+/// For a mistake in the file that shows before the first comparison, and for a token that is refused twice in a row.
 pub async fn follow(settings: Settings) -> Result<Infallible, Error> {
     let mut follower = Follower { settings, has_started: false, interrupted: BTreeSet::new() };
     let mut failures = Failures::default();
+    let mut was_token_refused = false;
     loop {
         let Err(error) = follower.lead().await;
         metrics::set_leader(false);
         if !follower.has_started && matches!(error, Error::File(_) | Error::InvalidQuery { .. }) {
             return Err(error);
         }
+        // The second attempt has put the marks of the interrupted parts back, for the copy that has the new token.
+        if was_token_refused && error.is_of_token() {
+            return Err(error);
+        }
+        was_token_refused = error.is_of_token();
         failures.note(&error);
         tokio::time::sleep(PAUSE).await;
     }
@@ -70,8 +77,12 @@ impl Follower {
         tracing::info!("this copy has the lock in the database, and follows the marks");
         metrics::set_leader(true);
         let reader = context.connect().await?;
-        let mut leader = Leader::new(Arc::new(context), lock, reader);
-        let Err(error) = leader.run().await;
+        let context = Arc::new(context);
+        let mut leader = Leader::new(Arc::clone(&context), lock, reader);
+        let Err(error) = tokio::select! {
+            ended = leader.run() => ended,
+            ended = restores::watch(&context) => ended,
+        };
         self.interrupted = leader.into_interrupted();
         Err(error)
     }

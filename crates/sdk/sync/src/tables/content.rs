@@ -1,9 +1,10 @@
 //! What the tables have for one part, in the order in which it can be created.
 
-use super::rows::{INVALID_ROW, Row};
+use super::rows::Row;
 use crate::{
     file::Queries,
-    item::{Item, Kind, Source, text},
+    item::{Item, Kind, text},
+    part::Part,
     report::Fault,
 };
 use chrono::{SecondsFormat, Utc};
@@ -59,10 +60,10 @@ impl Content {
         self.items.iter().any(|item| is_object(item) && item.place.as_deref() == Some(reference))
     }
 
-    pub(super) fn tidy(&mut self, file: &Queries) {
+    pub(super) fn tidy(&mut self, file: &Queries, part: &Part, folder: &str) {
+        self.settle_contradictions(file, part, folder);
         self.put_parents_first();
         self.keep_longest_of_equal_grants();
-        self.leave_out_stray_allows(file);
     }
 
     fn put_parents_first(&mut self) {
@@ -102,30 +103,9 @@ impl Content {
         self.items = others;
         self.items.extend(grants);
     }
-
-    /// An allow on an object that this part lacks has the wrong `container`, or has outlived its object. It must not
-    /// give access in another part.
-    fn leave_out_stray_allows(&mut self, file: &Queries) {
-        let objects: HashSet<Box<str>> =
-            self.items.iter().filter(|item| is_object(item)).filter_map(|item| item.place.clone()).collect();
-        let has_query = |reference: &str| {
-            let object_type = reference.split_once(':').map_or(reference, |(object_type, _)| object_type);
-            // The application's own folder is a folder too, and no query has it.
-            object_type != "folder"
-                && (file.container_id(reference).is_some()
-                    || file.has(&Source::Objects(object_type.to_owned())))
-        };
-        let is_stray = |item: &mut Item| {
-            item.kind == Kind::Allow
-                && item.place.as_ref().is_some_and(|it| !objects.contains(it) && has_query(it))
-        };
-        let detail = "no row with the same `container` has this object";
-        let faults = self.items.extract_if(.., is_stray).map(|item| item.fault(INVALID_ROW, detail));
-        self.invalid.faults.extend(faults);
-    }
 }
 
-const fn is_object(item: &Item) -> bool {
+pub(super) const fn is_object(item: &Item) -> bool {
     matches!(item.kind, Kind::Customer | Kind::Object)
 }
 

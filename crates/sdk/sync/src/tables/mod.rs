@@ -2,6 +2,7 @@
 //! function returns. So a slow server never keeps a transaction of the application's database open.
 
 mod content;
+mod contradictions;
 mod prepared;
 mod rows;
 mod values;
@@ -109,7 +110,9 @@ impl Reader {
         snapshot.users = self.users(&job.users().collect::<Vec<_>>()).await?;
         snapshot.named_users = self.users(&named.iter().map(String::as_str).collect::<Vec<_>>()).await?.items;
         self.commit().await?;
-        snapshot.places.values_mut().for_each(|content| content.tidy(&self.session.file));
+        for (part, content) in &mut snapshot.places {
+            content.tidy(&self.session.file, part, &self.session.folder);
+        }
         Ok(snapshot)
     }
 

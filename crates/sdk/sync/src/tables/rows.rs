@@ -23,7 +23,7 @@ pub(super) struct Row {
     /// The user whom the row names.
     pub(super) user: Option<String>,
     pub(super) fault: Option<Fault>,
-    /// Whether the item can be stated. A fault in a name or a truth value leaves the rest of the row usable.
+    /// Whether the item can be stated. A fault in a name, a truth value or a deny's time leaves the rest usable.
     pub(super) is_usable: bool,
 }
 
@@ -37,6 +37,8 @@ struct Unreadable {
 enum Substitute {
     LeftOut,
     False,
+    /// Without its start or its end, a deny only lasts longer.
+    LeftOutOfDeny,
 }
 
 /// `folder` is the application's folder, as `folder:<id>`.
@@ -66,7 +68,11 @@ pub(super) fn convert(prepared: &Prepared, file: &Queries, folder: &str, cells: 
     let details: Vec<&str> = faults.iter().map(|it| it.detail.as_str()).collect();
     Row {
         fault: (!faults.is_empty()).then(|| item.fault(INVALID_ROW, details.join(", and "))),
-        is_usable: faults.iter().all(|it| it.substitute.is_some()),
+        is_usable: faults.iter().all(|it| match it.substitute {
+            Some(Substitute::LeftOut | Substitute::False) => true,
+            Some(Substitute::LeftOutOfDeny) => kind == Kind::Deny,
+            None => false,
+        }),
         item,
         container,
         external_id,
@@ -81,6 +87,7 @@ fn value_of(column: &str, cell: Cell) -> Result<Option<Value>, Unreadable> {
         substitute: match column {
             "name" | "display_name" | "username" | "keep_administrator" => Some(Substitute::LeftOut),
             "active" | "inherits" => Some(Substitute::False),
+            "not_before" | "expires_at" => Some(Substitute::LeftOutOfDeny),
             _ => None,
         },
     };

@@ -1,0 +1,60 @@
+//! What can still be done after a repair was refused, so that the refusal leaves as little access as possible.
+
+use super::dry_run::Differing;
+use crate::{
+    item::{Item, Kind},
+    report::Outcome,
+};
+use serde_json::{Value, json};
+
+/// Returns the repairs to try in place of a refused repair, best first.
+pub(super) fn lesser_repairs(refused: &Differing) -> Vec<Item> {
+    match (refused.item.kind, refused.item.is_removal) {
+        (Kind::Object, false) => of_object(refused),
+        (Kind::Deny, false) => of_deny(&refused.item),
+        // The container may be a plain object, which was written before the tables were read.
+        (Kind::Customer, true) => vec![Item::removal(Kind::Object, &refused.item.terms())],
+        _ => Vec::new(),
+    }
+}
+
+/// A former owner must lose the object even if the new owner is refused. An object that can't move becomes private, so
+/// that the grants on its former parent no longer reach it.
+fn of_object(refused: &Differing) -> Vec<Item> {
+    let mut lesser = Vec::new();
+    let mut terms = refused.item.terms();
+    let is_new = refused.outcome == Outcome::Created;
+    if terms.get("owner").is_some_and(Value::is_string) && (is_new || refused.changes("owner")) {
+        terms.insert("owner".to_owned(), Value::Null);
+        lesser.push(refused.item.with_terms(&terms));
+    }
+    // Without that column, no later repair would make the object inherit again.
+    let cant_move = refused.changes("parent") && lesser.is_empty() && terms.contains_key("inherits");
+    if cant_move {
+        terms.insert("inherits".to_owned(), false.into());
+    }
+    terms.retain(|member, value| match member.as_str() {
+        "type" | "external_id" => true,
+        "owner" => value.is_null() && refused.changes("owner"),
+        "inherits" => *value == false && (cant_move || refused.changes("inherits")),
+        _ => false,
+    });
+    if terms.len() > 2 {
+        lesser.push(refused.item.with_terms(&terms));
+    }
+    lesser
+}
+
+/// One unknown permission must not keep the row's other permissions from being denied.
+fn of_deny(deny: &Item) -> Vec<Item> {
+    let mut terms = deny.terms();
+    let Some(Value::Array(permissions)) = terms.remove("permissions") else { return Vec::new() };
+    if permissions.len() < 2 {
+        return Vec::new();
+    }
+    let alone = |permission: Value| {
+        terms.insert("permissions".to_owned(), json!([permission]));
+        deny.with_terms(&terms)
+    };
+    permissions.into_iter().map(alone).collect()
+}
