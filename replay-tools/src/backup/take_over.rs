@@ -5,7 +5,11 @@
 use super::{BackupError, Place, Timeline, place_file::PlaceFile, timeline::hash_at};
 use charter_events::{Head, LogId, Offset, Timestamp};
 use charter_policy::Policy;
-use charter_store::{Store, as_of::event_at, lost_times};
+use charter_store::{
+    Store,
+    as_of::{LostTime, event_at},
+    lost_times,
+};
 
 impl Place {
     pub(super) fn take_over_file(&self, log_id: LogId) -> PlaceFile<'_> {
@@ -28,6 +32,29 @@ impl Place {
         }
     }
 
+    /// Returns when another store has taken the place over, if that is the last take-over.
+    async fn taken_by_other_at(
+        &self,
+        store: &dyn Store,
+        log_id: LogId,
+    ) -> Result<Option<Timestamp>, BackupError> {
+        let Some(take_over) = self.last_take_over(log_id).await? else { return Ok(None) };
+        let is_own = hash_at(store, take_over.first()).await? == Some(take_over.first_hash);
+        Ok((!is_own).then_some(take_over.made_at))
+    }
+
+    /// Returns the time for which a store has no history, because another store has been the installation since then.
+    pub async fn time_of_other_store(
+        &self,
+        store: &dyn Store,
+        now: Timestamp,
+    ) -> Result<Option<LostTime>, BackupError> {
+        let head = store.head().await?;
+        let Some(taken_at) = self.taken_by_other_at(store, head.log_id).await? else { return Ok(None) };
+        let lost = LostTime { version: head.offset, from: taken_at.max(head.recorded_at), to: now };
+        Ok((lost.from < lost.to).then_some(lost))
+    }
+
     /// Returns when a take-over has replaced a store. A store that an operator has restored since then, or whose loss
     /// they have accepted since, is not the store that the take-over meant.
     pub async fn replaced_at(
@@ -36,15 +63,12 @@ impl Place {
         policy: &Policy,
         log_id: LogId,
     ) -> Result<Option<Timestamp>, BackupError> {
-        let Some(take_over) = self.last_take_over(log_id).await? else { return Ok(None) };
-        if hash_at(store, take_over.first()).await? == Some(take_over.first_hash) {
-            return Ok(None);
-        }
+        let Some(taken_at) = self.taken_by_other_at(store, log_id).await? else { return Ok(None) };
         let mut chosen_at = lost_times::read(store).await?.into_iter().map(|lost| lost.to).max();
         if let Some(restore) = policy.restores().last() {
             chosen_at = chosen_at.max(Some(event_at(store, *restore).await?.recorded_at));
         }
-        Ok(Some(take_over.made_at).filter(|time| chosen_at < Some(*time)))
+        Ok(Some(taken_at).filter(|time| chosen_at < Some(*time)))
     }
 
     /// Gives the place to a store, whatever has taken it over. The store's last command must be new, and have only one

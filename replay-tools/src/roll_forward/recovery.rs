@@ -113,10 +113,7 @@ impl Sources {
         let lacks_consent =
             |it: &Advance| !it.gains.is_empty() && !goal.trusted_hashes.contains(&it.head.hash);
         let beyond_declined = self.beyond_declined(&course, &folded.policy, now)?;
-        let unrestored = remainder.later_secret_events.iter().chain(&remainder.forked_secret_events);
-        let ended: HashSet<Secret> =
-            unrestored.chain(&folded.secret_events).filter_map(secret_ended_by).collect();
-        self.user_keys.retain(|user, _| !ended.contains(&Secret::UserKey(*user)));
+        self.forget_keys_of_erased_users(&folded, &remainder);
         Ok(Recovery {
             needs_consent: by_signed_head.as_ref().is_some_and(lacks_consent),
             is_complete: self.is_complete(goal, &course, &remainder)?,
@@ -132,6 +129,15 @@ impl Sources {
             restored: course.restored,
             sources: self,
         })
+    }
+
+    /// An erasure in another history does not count if the installation still had the user's key after that erasure.
+    fn forget_keys_of_erased_users(&mut self, folded: &Folded, remainder: &Remainder) {
+        let is_after_key_file = |event: &&StoredEvent| Some(event.recorded_at) >= self.key_file_made_at;
+        let forked = remainder.forked_secret_events.iter().filter(is_after_key_file);
+        let known = folded.secret_events.iter().chain(&remainder.later_secret_events).chain(forked);
+        let ended: HashSet<Secret> = known.filter_map(secret_ended_by).collect();
+        self.user_keys.retain(|user, _| !ended.contains(&Secret::UserKey(*user)));
     }
 
     /// An operator who corrects the time of an earlier restore means events that this earlier restore has abandoned.

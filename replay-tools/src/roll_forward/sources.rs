@@ -46,6 +46,8 @@ pub struct Sources {
     pub(super) lost_files: Vec<String>,
     /// The last event whose users' keys a source has. `None` if the operator has given no keys.
     pub(super) keys_head: Option<Offset>,
+    /// When the key file was written.
+    pub(super) key_file_made_at: Option<Timestamp>,
     /// What else could not be read, each with the reason.
     pub unread: Vec<String>,
 }
@@ -74,6 +76,7 @@ impl Sources {
             bad_files: BadFiles::default(),
             lost_files: Vec::new(),
             keys_head: None,
+            key_file_made_at: None,
             unread: Vec::new(),
         };
         sources.trust(Witness::Backup, "the backup", head.into(), made_at);
@@ -142,6 +145,7 @@ impl Sources {
             file.made_at,
         );
         self.keys_head = self.keys_head.max(Some(file.head));
+        self.key_file_made_at = Some(file.made_at);
         self.user_keys.extend(file.keys);
         Ok(())
     }

@@ -56,7 +56,8 @@ impl Recovery {
         let mut missing = Vec::from_iter(self.missing_events(choices));
         missing.extend(self.sources.lost_files.iter().cloned().map(Missing::File));
         missing.extend(Some(secrets.lost.len()).filter(|count| *count > 0).map(Missing::Secrets));
-        if self.has_newer_rival() || (choices.takes_over && self.gives_access_back(judgements)) {
+        let goes_on_from_here = choices.takes_over || (self.is_deliberate && !choices.is_trial);
+        if self.has_newer_rival() || (goes_on_from_here && self.gives_access_back(judgements)) {
             missing.push(Missing::Revocations);
         }
         missing

@@ -157,6 +157,25 @@ async fn ended_secret_does_not_return_whether_its_event_is_restored_unproven_or_
 }
 
 #[tokio::test]
+async fn erasure_in_a_mistaken_restore_does_not_end_the_key_that_the_first_store_has_kept() {
+    let mut site = backed_up_site().await;
+    let first_store = site.store.clone();
+    let first_policy = site.policy.clone();
+    site.restore(&Survivors::default(), &Goal::default(), Kept::Credentials).await;
+    site.end_secrets().await;
+    site.segment().await;
+    site.store = first_store;
+    site.policy = first_policy;
+    site.set_password("ann", "ann-2").await;
+    let now = site.now();
+    site.place().take_back(&site.store, now).await.unwrap();
+
+    site.restore(&site.stream().await, &Goal::default(), Kept::Credentials).await;
+
+    assert!(site.store.user_key(ids::user("cid")).await.unwrap().is_some());
+}
+
+#[tokio::test]
 async fn newer_secrets_come_from_the_secrets_file_or_the_old_store() {
     for has_old_store in [false, true] {
         let mut site = backed_up_site().await;

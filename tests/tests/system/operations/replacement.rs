@@ -1,6 +1,7 @@
 //! A take-over stops the servers of the old installation, and a mistaken take-over can be taken back.
 
 use super::site::*;
+use charter_control::{Clock, SystemClock};
 use charter_tests::{ADMIN, PASSWORD, Server};
 use serde_json::json;
 use std::time::Duration;
@@ -26,6 +27,10 @@ async fn take_over_refuses_while_the_old_installation_makes_changes() {
 
     assert!(refused.status.code() == Some(5) && stderr(&refused).contains("still runs"), "{refused:?}");
     assert!(backups.files(".timeline").is_empty() && !new.data_folder(0).join("charter.db").exists());
+    let copy = backups.installation();
+    let until = format!("restore --until {}", SystemClock.now());
+    let copied = tokio::task::block_in_place(|| on_host(&copy, &until));
+    assert!(stderr(&copied).contains("only a copy") && backups.files(".timeline").is_empty(), "{copied:?}");
     let forced = tokio::task::block_in_place(|| on_host(&new, &format!("{TAKE_OVER} --even-if-running")));
     assert!(matches!(forced.status.code(), Some(0 | 3)), "{forced:?}");
     server.wait_for_readiness(false, 60).await.unwrap();
@@ -48,6 +53,8 @@ async fn only_a_take_over_stops_the_old_server_until_its_store_takes_the_place_b
     assert_eq!(admin.get("/readyz").await.unwrap().code(), "installation_replaced");
     let refused = admin.post("/api/v1/users/ann/suspend", &json!({})).await.unwrap();
     assert!(refused.status == 503 && refused.text("detail").unwrap().contains("has replaced"), "{refused:?}");
+    let check = admin.post("/api/v1/check", &json!({"permission": "core.user.read"})).await.unwrap();
+    assert!(check.status == 503 && check.text("detail").unwrap().contains("has replaced"), "{check:?}");
     server.stop().unwrap();
     let server = Server::start_unready(&old).await.unwrap();
     assert_eq!(admin.with_url(&server.url).get("/readyz").await.unwrap().code(), "installation_replaced");
@@ -55,8 +62,11 @@ async fn only_a_take_over_stops_the_old_server_until_its_store_takes_the_place_b
     let other_server = Server::start(&mistaken).await.unwrap();
     backups.add_user(&other_server.sign_in(ADMIN, PASSWORD).await.unwrap(), "of-the-mistake").await;
 
-    printed(&on_host(&old, "backup take-back --yes"));
+    let time_of_mistake = SystemClock.now();
 
+    let taken_back = on_host(&old, "backup take-back --yes");
+
+    assert!(taken_back.status.success() && stderr(&taken_back).contains("is back"), "{taken_back:?}");
     other_server.wait_for_readiness(false, 60).await.unwrap();
     let server = Server::start(&old).await.unwrap();
     post(&admin.with_url(&server.url), "users", json!({"username": "cy"})).await;
@@ -66,5 +76,8 @@ async fn only_a_take_over_stops_the_old_server_until_its_store_takes_the_place_b
     let server = Server::start(&later).await.unwrap();
     let admin = server.sign_in(ADMIN, PASSWORD).await.unwrap();
     get(&admin, "users/cy").await;
+    let question = json!({"permission": "core.user.read"});
+    let past = admin.post(&format!("/api/v1/check?as_of={time_of_mistake}"), &question).await.unwrap();
+    assert!(past.text("detail").unwrap().contains("is unknown"), "{past:?}");
     assert_eq!(admin.get("/api/v1/users/of-the-mistake").await.unwrap().status, 404);
 }

@@ -13,7 +13,7 @@ use charter_server::{
     nats::NatsArgs,
     store::{Access, OpenStore, StoreArgs},
 };
-use charter_store::Store;
+use charter_store::{Store, lost_times};
 use serde_json::json;
 
 #[derive(Debug, clap::Args)]
@@ -52,12 +52,23 @@ pub(super) async fn run(app: &App, args: &Args) -> Outcome {
 async fn take_back(app: &App, opened: &OpenStore, place: &BackupPlace, bus: Option<&Bus>) -> Outcome<()> {
     opened.require_no_servers(now()).await?;
     let store = opened.store.as_ref();
-    // The event that records this backup begins the new timeline.
-    let backup = take_backup(app, opened, place.before_taking_back()).await?;
-    let old_key_file = place.place().take_back(store, now()).await.map_err(|error| {
+    let failure = |error| {
         Failure::error(format!("the place can't be taken back: {}", error_chain(&error)))
             .hint("run the command again")
-    })?;
+    };
+    // The time is recorded first, so that the backup has it, and an interrupted command does not forget it.
+    let lost = place.place().time_of_other_store(store, now()).await.map_err(failure)?;
+    lost_times::write(store, lost.as_slice()).await?;
+    // The event that records this backup begins the new timeline.
+    let backup = take_backup(app, opened, place.before_taking_back()).await?;
+    let old_key_file = place.place().take_back(store, now()).await.map_err(failure)?;
+    if let Some(lost) = lost {
+        app.out.warn(&format!(
+            "This store lacks the other store's changes since {}, so access that was taken away in that time is back. \
+             `charter system replay diff` on the other store shows that access. Take it away again.",
+            lost.from
+        ));
+    }
     if let Some(bus) = bus {
         delete_foreign_stream(app, bus, store).await?;
     }

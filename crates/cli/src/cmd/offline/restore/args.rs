@@ -44,6 +44,9 @@ pub(crate) struct Args {
     /// replace an outdated stream and key file. After an interruption, run the command again
     #[arg(long)]
     pub(super) take_over: bool,
+    /// Whether the operator has answered at a terminal that the restore only makes a copy.
+    #[arg(skip)]
+    pub(super) is_only_a_copy: bool,
     /// Take over although the old installation still makes changes. Those changes are lost
     #[arg(long, requires = "take_over")]
     pub(super) even_if_running: bool,

@@ -28,7 +28,7 @@ use backup_files::BackupFiles;
 use charter_replay_tools::roll_forward::record_timeline;
 use plan::{Plan, Start};
 use report::Report;
-use signs_of_life::Watch;
+use signs_of_life::{Watch, still_running};
 use take_over::TakeOver;
 
 pub(crate) async fn run(app: &App, mut args: Args) -> Outcome {
@@ -41,7 +41,9 @@ pub(crate) async fn run(app: &App, mut args: Args) -> Outcome {
     if earlier_run.is_none() {
         backup.require_keys(&args)?;
     }
-    let watch = match args.take_over && !args.even_if_running && !app.is_preview() {
+    let may_get_place = args.take_over || args.until.is_some() || !args.goal().trusted_hashes.is_empty();
+    let is_watched = may_get_place && args.trial.is_none() && !args.even_if_running && !app.is_preview();
+    let watch = match is_watched {
         true => Some(Watch::begin(&args, &location, &backup).await),
         false => None,
     };
@@ -54,15 +56,24 @@ pub(crate) async fn run(app: &App, mut args: Args) -> Outcome {
         return Ok(Exit::Done);
     }
     let take_over = TakeOver::prepare(app, &args, &plan)?;
-    if let Some(watch) = watch {
-        watch.require_standstill(&args, &location, &backup).await?;
+    let mut gets_place = wants_place(&args, &plan);
+    if let Some(watch) = watch.filter(|_| gets_place)
+        && let Some(growth) = watch.growth(&args, &location, &backup).await
+    {
+        if args.take_over {
+            return Err(still_running(&growth));
+        }
+        app.out.warn(&format!("The old installation still runs: {growth}. So this restore is only a copy."));
+        gets_place = false;
     }
 
     let opened = target::open(app, &location, &args).await?;
     let written = async {
         opened.require_no_servers(now()).await?;
         plan.evidence.keep(&plan.recovery).context("keep the evidence in the data folder's `lost`")?;
-        begin_timeline(app, &args, &backup, &plan).await?;
+        if gets_place {
+            begin_timeline(app, &args, &backup, &plan).await?;
+        }
         let store = opened.store.as_ref();
         let head = match &plan.start {
             Start::New(record) => {
@@ -83,6 +94,7 @@ pub(crate) async fn run(app: &App, mut args: Args) -> Outcome {
 
     let report = Report { app, args: &args, location: &location, backup: &backup, plan: &plan, head };
     report.print()?;
+    report.warn_of_old_installation(gets_place);
     if let Some(take_over) = take_over {
         take_over.run(app, &args, &location, &plan).await.map_err(unfinished)?;
     }
@@ -90,11 +102,16 @@ pub(crate) async fn run(app: &App, mut args: Args) -> Outcome {
     Ok(if plan.missing.is_empty() { Exit::Done } else { Exit::Denied })
 }
 
+/// Whether the backups' place shall follow the restored log. A plain restore may only make a copy, so it leaves the
+/// place alone. A restore that abandons events must keep a later restore from bringing those events back.
+fn wants_place(args: &Args, plan: &Plan) -> bool {
+    args.trial.is_none() && (args.take_over || (plan.recovery.is_deliberate && !args.is_only_a_copy))
+}
+
 /// The timeline comes before the store. Otherwise a crash could leave a restored store whose abandoned events a later
-/// restore would bring back. A plain restore may only make a copy, so it leaves the place alone.
+/// restore would bring back.
 async fn begin_timeline(app: &App, args: &Args, backup: &BackupFiles, plan: &Plan) -> Outcome<()> {
-    let replaces_installation = args.trial.is_none() && (args.take_over || plan.recovery.is_deliberate);
-    let Some(files) = backup.place.as_ref().filter(|_| replaces_installation) else { return Ok(()) };
+    let Some(files) = &backup.place else { return Ok(()) };
     for path in plan.evidence.copy_to(files).await? {
         app.out.warn(&format!(
             "`{}` is too large for the place of the backups. Keep a copy of it.",

@@ -1,7 +1,7 @@
 //! Watches whether the installation that a take-over would replace still makes changes.
 
 use super::{args::Args, backup_files::BackupFiles, sources::old_store_location};
-use crate::exit::{Exit, Failure, Outcome};
+use crate::exit::{Exit, Failure};
 use charter_bus_nats::connect;
 use charter_events::{LogId, Offset};
 use charter_server::{
@@ -25,32 +25,31 @@ impl Watch {
         Self { last_events: last_events(args, location, backup).await, began_at: Instant::now() }
     }
 
-    /// Waits for the end of the watch, and refuses if a source has grown.
-    pub(super) async fn require_standstill(
+    /// Waits for the end of the watch. If a source has grown, returns a sentence that says how.
+    pub(super) async fn growth(
         self,
         args: &Args,
         location: &StoreLocation,
         backup: &BackupFiles,
-    ) -> Outcome<()> {
+    ) -> Option<String> {
         if self.last_events.is_empty() {
-            return Ok(());
+            return None;
         }
         sleep_until(self.began_at + WATCHED_FOR).await;
-        for (source, last) in last_events(args, location, backup).await {
-            let Some(before) = self.last_events.get(source).filter(|before| **before < last) else {
-                continue;
-            };
-            let message = format!(
-                "nothing was changed, because the old installation still runs: {source} went from event {before} to {last}"
-            );
-            return Err(Failure::new(Exit::Conflict, message)
-                .hint("stop its servers, and run the command again")
-                .hint(
-                    "if you can't reach them, add `--even-if-running`: their latest changes are then lost",
-                ));
-        }
-        Ok(())
+        last_events(args, location, backup).await.into_iter().find_map(|(source, last)| {
+            let before = self.last_events.get(source).filter(|before| **before < last)?;
+            Some(format!("{source} went from event {before} to {last}"))
+        })
     }
+}
+
+pub(super) fn still_running(growth: &str) -> Failure {
+    Failure::new(
+        Exit::Conflict,
+        format!("nothing was changed, because the old installation still runs: {growth}"),
+    )
+    .hint("stop its servers, and run the command again")
+    .hint("if you can't reach them, add `--even-if-running`: their latest changes are then lost")
 }
 
 /// A source that does not answer is left out here, because the search for later events reports it.

@@ -97,6 +97,20 @@ impl Report<'_> {
         }
     }
 
+    /// Without a take-over, nothing stops the old installation. `has_place` says which of the two the backups follow.
+    pub(in crate::cmd::offline::restore) fn warn_of_old_installation(&self, has_place: bool) {
+        if self.args.take_over || self.args.trial.is_some() || self.backup.place.is_none() {
+            return;
+        }
+        self.app.out.warn(if has_place {
+            "The backups now follow this store, so the old installation is no longer backed up. Nothing has stopped its \
+             servers: stop them, or run the command again with `--take-over`."
+        } else {
+            "Nothing has stopped the old installation. While it runs, start this copy only with other backups and without \
+             NATS. To replace the old installation, run the command again with `--take-over`."
+        });
+    }
+
     fn warn_of_signed_head(&self) {
         let recovery = &self.plan.recovery;
         if let Some(advance) = recovery.by_signed_head.as_ref().filter(|_| recovery.needs_consent) {
