@@ -334,17 +334,17 @@ keycloak: programs ## sign in at a real Keycloak; TESTS="-k sign_out" selects so
 compat: $(if $(CHARTER_TEST_RECORDS),,setup) build ## run the programs of earlier releases against this server
 	tests/compat/run.sh $(COMMITS)
 
-# the program of release 0.4.0
-OLD_PROGRAM ?= target/earlier/c6ca00b/charter
-target/earlier/c6ca00b/charter:
-	tests/compat/run.sh --build c6ca00b
+# the program of release 0.5.0
+OLD_PROGRAM ?= target/earlier/50fa33d3/charter
+target/earlier/50fa33d3/charter:
+	tests/compat/run.sh --build 50fa33d3
 
 rolling-upgrade: programs $(OLD_PROGRAM)
 	$(BUILT)/debug/charter-services run -- \
 	  tests/compat/rolling-upgrade.sh $(OLD_PROGRAM) $(BUILT)/debug/charter
 
 YEAR = $(BUILT)/debug/charter-services run -- tests/year/run.sh $(BUILT)/debug/charter
-year: programs $(OLD_PROGRAM) ## play a company's year, from release 0.4.0 on, beside a naive model: SEED=7
+year: programs $(OLD_PROGRAM) ## play a company's year, from release 0.5.0 on, beside a naive model: SEED=7
 	$(SETUP) python postgres nats api-clients
 	$(YEAR) --old $(OLD_PROGRAM) --seed $(SEED)
 

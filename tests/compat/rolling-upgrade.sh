@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Upgrades two servers of release 0.4.0 under load, one at a time, and then restores a backup of that release.
+# Upgrades two servers of release 0.5.0 under load, one at a time, and then restores a backup of that release.
 # No check may be answered wrongly, no acknowledged command may be lost, and no ready server may refuse a list.
 # It needs `psql`, and a Python with httpx: `python-with-clients` from `make setup`, or CHARTER_TEST_PYTHON.
 # Usage: charter-services run -- tests/compat/rolling-upgrade.sh OLD_PROGRAM NEW_PROGRAM
@@ -12,7 +12,7 @@ old=$(realpath "$1")
 new=$(realpath "$2")
 cd "$(dirname "$0")/../.."
 export PATH=$PWD/target/tools/bin:$PATH
-release=c6ca00b
+release=50fa33d3
 
 git cat-file -e "$release^{commit}" || { echo "This clone lacks $release: run 'git fetch --unshallow'" >&2; exit 1; }
 scratch=$(mktemp -d)

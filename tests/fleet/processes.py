@@ -138,17 +138,22 @@ class Server:
     def sign_in(self, program: str) -> None:
         self.run(program, "login", "ada", "--password-stdin", stdin=PASSWORD)
 
-    def run(self, *command: str, stdin: str = "", exits: Container[int] = (0,)) -> str:
-        """Runs a command on this server's host, and returns its output."""
-        done = subprocess.run(
-            command, env=self.variables, input=stdin, capture_output=True, text=True, timeout=PATIENCE_SECONDS
+    def attempt(self, *command: str, stdin: str = "", token: str | None = None) -> subprocess.CompletedProcess[str]:
+        """Runs a command on this server's host. Without a token, the command uses the host's sign-in."""
+        variables = self.variables | ({"CHARTER_TOKEN": token} if token else {})
+        return subprocess.run(
+            command, env=variables, input=stdin, capture_output=True, text=True, timeout=PATIENCE_SECONDS
         )
+
+    def run(self, *command: str, stdin: str = "", token: str | None = None, exits: Container[int] = (0,)) -> str:
+        """Runs a command that must succeed, and returns its output."""
+        done = self.attempt(*command, stdin=stdin, token=token)
         code = done.returncode
         expect(code in exits, f"`{' '.join(command)}` ended with {code}.\n{done.stdout}{done.stderr}")
         return done.stdout
 
-    def record(self, *command: str) -> dict[str, Any]:
-        return dict(json.loads(self.run(*command, "-o", "json")))
+    def record(self, *command: str, token: str | None = None) -> dict[str, Any]:
+        return dict(json.loads(self.run(*command, "-o", "json", token=token)))
 
     def rows(self, *command: str) -> list[dict[str, Any]]:
         return [json.loads(line) for line in self.run(*command, "-o", "jsonl").splitlines()]

@@ -1,13 +1,25 @@
-"""The administrator's result: each check is answered as the model answers it, and leavers can't get in."""
+"""The administrator's job and result: each check is answered as the model answers it, and leavers can't get in."""
 
 from datetime import datetime
 
-from company import Company
+from company import HELP_DESK, Company
 from model import EDIT, READ, Access
 from results import Result, Wrong, require
 
 CHECKS_PER_REQUEST = 100
 USERS_PER_JOB = 3
+
+
+def switch_help_desk(company: Company) -> None:
+    """The help desk gets a privileged role, or loses it again."""
+    subject = f"user:{HELP_DESK}"
+    if HELP_DESK in company.model.privileged:
+        (grant,) = company.administer(f"GET grants?subject={subject}")["items"]
+        company.administer(f"DELETE grants/{grant['id']}")
+    else:
+        company.administer("POST grants", {"subject": subject, "role": HELP_DESK, "scope": "global"})
+    with company.change() as model:
+        model.privileged ^= {HELP_DESK}
 
 
 def check_what_changed(company: Company) -> None:

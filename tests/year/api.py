@@ -11,7 +11,7 @@ from typing import Any, TypeVar
 import httpx
 from charter_sdk import Charter, CharterError
 
-from expectations import PATIENCE_SECONDS, expect
+from expectations import PATIENCE_SECONDS, expect, wait_until
 from processes import Server
 from results import Result, Wrong
 
@@ -78,6 +78,17 @@ class Api:
             else:
                 self.version = max(self.version, client.version)
                 return result
+
+    def catch_up(self, server: Server, secret: str) -> None:
+        """Lets a command on a server see the year's changes, and lets the year see the changes of such a command."""
+
+        def has_caught_up() -> bool:
+            response = self._http.get(f"{server.url}/api/v1/user/me", headers={"Authorization": f"Bearer {secret}"})
+            version = int(response.headers["Policy-Version"])
+            self.version = max(self.version, version)
+            return version == self.version
+
+        wait_until(f"the {server.name} server has version {self.version}", has_caught_up)
 
     def copy_log(self, secret: str) -> None:
         """Extends the copy to at least the newest version that any response has named."""

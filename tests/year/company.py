@@ -13,10 +13,12 @@ from typing import TypeVar
 from charter_sdk import Change, Charter
 
 from api import Api, Json
-from consumers import SearchIndex, StreamConsumer
+from consumers import Feeder, Publisher, SearchIndex, StreamConsumer, Subscriber
 from history import History
-from model import Model, Object
+from ledger import Ledger
+from model import BEGINNING, Model, Object
 from processes import Server
+from tracker_tables import TrackerTables
 
 T = TypeVar("T")
 
@@ -24,8 +26,11 @@ DEPARTMENTS = ["engineering", "sales", "finance"]
 FOUNDER = "ada"
 SUCCESSOR = "ben"
 APPLICATION = "docs"
+TRACKER = "tracker"
 DIRECTORY = "directory"
 AUDITOR = "auditor"
+HELP_DESK = "help-desk"
+ESCALATION_GROUPS = ["on-call", "leads"]
 
 
 @dataclass
@@ -53,14 +58,27 @@ class Company:
         self.api = Api(stack, servers, seed)
         self.model = Model()
         self.history = History()
+        self.ledger = Ledger()
+        self.founded_at = BEGINNING
+        # This user has sent the last command.
+        self.author = FOUNDER
+        # The auditor has kept the key of the log since the founding.
+        self.log_key = ""
         self.index = SearchIndex(stack, self.folder / "index", servers[0])
         self.stream = StreamConsumer(stack, self.folder / "stream", servers[1])
+        self.publisher = Publisher(stack, self.folder / "publisher", servers[1], programs.new)
+        self.subscriber = Subscriber(stack, self.folder / "subscriber", servers[1], self.publisher.subject)
+        self.tracker = TrackerTables(stack, self.folder / "tracker.db")
+        self.feeder = Feeder(stack, self.folder / "feeder", servers[0], programs.new, self.tracker.file)
+        # The operator restores with this program.
+        self.restorer = programs.new
         self.is_upgraded = False
         self.administrator = FOUNDER
         # These are Charter's ids for the names in the model.
         self.ids: dict[str, str] = {}
         # These are all accounts that were ever created, in their order.
         self.users: list[str] = []
+        self.customers_users: set[str] = set()
         # The directory has deleted these employees, and the application has erased these users.
         self.deleted: set[str] = set()
         self.erased: set[str] = set()
@@ -103,6 +121,9 @@ class Company:
         """Returns the staff who are at work, apart from the heads of departments."""
         return [user for user in self.staff if user in self.model.active and user not in self.heads.values()]
 
+    def is_staff_group(self, group: str) -> bool:
+        return group in DEPARTMENTS or group in ESCALATION_GROUPS
+
     def login_name(self, person: str) -> str:
         return self.staff[person].login_name if person in self.staff else person
 
@@ -117,6 +138,8 @@ class Company:
 
     def send(self, user: str, request: str, body: object = None) -> Json:
         """Sends a request such as `POST grants` with the user's credential. A refusal fails the year."""
+        if not request.startswith("GET "):
+            self.author = user
         return self.api.send(self.secret_of(user), request.replace(" ", " /api/v1/"), body)
 
     def administer(self, request: str, body: object = None) -> Json:
@@ -128,6 +151,7 @@ class Company:
 
     def application(self, call: Callable[[Charter], T], acting_for: str | None = None) -> T:
         token = self.tokens[APPLICATION]
+        self.author = acting_for or APPLICATION
         return self.api.with_sdk(token, lambda client: call(client.acting_for(acting_for) if acting_for else client))
 
     def apply(self, changes: list[Change], acting_for: str | None = None) -> list[str]:
@@ -150,3 +174,4 @@ class Company:
         self.history.pass_time(self.model, self.api.time_of_last_command(self.tokens[AUDITOR]))
         yield self.model
         self.history.record(self.model)
+        self.ledger.record(self.model, self.author)

@@ -1,39 +1,110 @@
-"""The two consumers of the manual, which run unchanged as processes of their own."""
+"""The programs that run beside Charter's servers: the manual's three examples, unchanged, and two commands."""
 
+import asyncio
 import json
 import os
 import sqlite3
 import sys
+import uuid
 from contextlib import ExitStack, closing
 from pathlib import Path
 from typing import Any, NamedTuple
 
-from expectations import PATIENCE_SECONDS
+import nats
+
+from expectations import PATIENCE_SECONDS, expect
+from model import READ
 from processes import Process, Server
+from tracker_tables import FILES
 
 EXAMPLES = Path(__file__).parents[2] / "docs/examples"
 
 
-class Consumer:
-    """An example that keeps its position in its folder, so that it continues when it is started again."""
+def example(file: str) -> list[str]:
+    return [sys.executable, "-B", str(EXAMPLES / file)]
 
-    example: str
 
-    def __init__(self, stack: ExitStack, folder: Path, server: Server) -> None:
+class Companion:
+    """A program with a folder of its own, which continues its work when it is started again."""
+
+    def __init__(self, stack: ExitStack, folder: Path, server: Server, command: list[str]) -> None:
         folder.mkdir()
         self._stack = stack
         self._folder = folder
-        self._server = server
+        self._command = command
+        self._variables = {name: server.variables[name] for name in ["CHARTER_SERVER", "CHARTER_NATS_URL"]}
+        self._variables |= {"HOME": str(folder), "PYTHONPATH": os.environ["PYTHONPATH"]}
         self._runs: list[Process] = []
 
-    def start(self, token: str) -> None:
-        variables = {name: self._server.variables[name] for name in ["CHARTER_SERVER", "CHARTER_NATS_URL"]}
-        variables |= {"CHARTER_TOKEN": token, "PYTHONPATH": os.environ["PYTHONPATH"]}
-        command = [sys.executable, "-B", str(EXAMPLES / self.example)]
-        self._runs.append(Process(self._stack, self._folder / f"run-{len(self._runs)}", command, variables))
+    def start(self, token: str | None = None) -> None:
+        variables = self._variables | ({"CHARTER_TOKEN": token} if token else {})
+        self._runs.append(Process(self._stack, self._folder / f"run-{len(self._runs)}", self._command, variables))
+
+    def expect_running(self) -> None:
+        self._runs[-1].expect_running()
 
     def kill(self) -> None:
+        self.expect_running()
         self._runs[-1].kill()
+
+    def restart(self, token: str) -> None:
+        self.kill()
+        self.start(token)
+
+
+class Feeder(Companion):
+    """It feeds Charter from the tracker's tables, and keeps running through outages."""
+
+    def __init__(self, stack: ExitStack, folder: Path, server: Server, program: str, database: Path) -> None:
+        super().__init__(stack, folder, server, [program, "application", "sync", str(FILES / "sync.yaml"), "--follow"])
+        self._variables["CHARTER_SYNC_DATABASE"] = f"sqlite:{database}"
+
+
+class Publisher(Companion):
+    """It publishes the readers of documents on NATS, and keeps running through outages."""
+
+    def __init__(self, stack: ExitStack, folder: Path, server: Server, program: str) -> None:
+        # Several years share one NATS.
+        self._stream = f"access-{uuid.uuid4().hex}"
+        self.subject = f"{self._stream}.readers"
+        command = [program, "feed", READ, "--type", "doc", "--follow", "--publish", self.subject]
+        super().__init__(stack, folder, server, command)
+
+    def create_stream(self) -> None:
+        self._ask_nats(f"$JS.API.STREAM.CREATE.{self._stream}", {"name": self._stream, "subjects": [self.subject]})
+
+    def purge_stream(self) -> None:
+        self._ask_nats(f"$JS.API.STREAM.PURGE.{self._stream}", {})
+
+    def _ask_nats(self, subject: str, body: object) -> None:
+        async def ask() -> bytes:
+            async with await nats.connect(self._variables["CHARTER_NATS_URL"]) as connection:
+                return (await connection.request(subject, json.dumps(body).encode(), PATIENCE_SECONDS)).data
+
+        reply = json.loads(asyncio.run(ask()))
+        expect("error" not in reply, f"NATS has refused a request on {subject}: {reply}")
+
+
+class Subscriber(Companion):
+    """It has no token, and prints all readers whenever it knows that it is current."""
+
+    def __init__(self, stack: ExitStack, folder: Path, server: Server, subject: str) -> None:
+        command = [*example("subscriber.py"), subject, server.variables["CHARTER_NATS_URL"]]
+        super().__init__(stack, folder, server, command)
+
+    def restart_with_change(self, old: str, new: str) -> None:
+        """Continues with a copy of the example, in which some text is replaced."""
+        changed = self._folder / "changed.py"
+        changed.write_text((EXAMPLES / "subscriber.py").read_text().replace(old, new))
+        self.kill()
+        self._command = [str(changed) if word.endswith("subscriber.py") else word for word in self._command]
+        self.start()
+
+    def current_readers(self) -> list[list[str]]:
+        """Returns the ids of a user and a document for each reader. Returns no readers unless it is current."""
+        lines = self._runs[-1].whole_lines()
+        state, _, readers = lines[-1].partition(":") if lines else ("", "", "")
+        return list(json.loads(readers)) if state == "current" else []
 
 
 class Reader(NamedTuple):
@@ -43,17 +114,11 @@ class Reader(NamedTuple):
     document: str
 
 
-class SearchIndex(Consumer):
-    """It follows the feed of access, which came with 0.5.0, and keeps running through outages."""
+class SearchIndex(Companion):
+    """It follows the feed of access over HTTP, and keeps running through outages."""
 
-    example = "search_index.py"
-
-    def kill(self) -> None:
-        self.expect_running()
-        super().kill()
-
-    def expect_running(self) -> None:
-        self._runs[-1].expect_running()
+    def __init__(self, stack: ExitStack, folder: Path, server: Server) -> None:
+        super().__init__(stack, folder, server, example("search_index.py"))
 
     def readers(self) -> list[Reader]:
         if not self.execute("SELECT name FROM sqlite_master WHERE name = 'readers'"):
@@ -69,10 +134,14 @@ class SearchIndex(Consumer):
             return index.execute(statement, parameters).fetchall()
 
 
-class StreamConsumer(Consumer):
+class StreamConsumer(Companion):
     """It reads the log from NATS all year. It exits when its server is down or lags, and expects to be restarted."""
 
-    example = "consumer.py"
+    def __init__(self, stack: ExitStack, folder: Path, server: Server) -> None:
+        super().__init__(stack, folder, server, example("consumer.py"))
+
+    def kill(self) -> None:
+        self._runs[-1].kill()
 
     def keep_running(self, token: str) -> None:
         if not self._runs[-1].is_running():

@@ -1,11 +1,11 @@
-"""The jobs of the application's customers. Until the upgrade, it sends what the SDK of 0.4.0 sent."""
+"""The jobs of the customers of an application that writes to Charter directly."""
 
 from datetime import timedelta
 from typing import Any
 
 from charter_sdk import Change
 
-from company import Company
+from company import APPLICATION, Company
 from model import ALL_USERS, EDIT, READ, Grant, Object
 from staff import SHORT_SECONDS
 
@@ -16,28 +16,27 @@ CATALOG: dict[str, Any] = {
         {"key": READ, "description": "Read a document", "object_types": ["doc"]},
         {"key": EDIT, "description": "Change or delete a document", "object_types": ["doc"]},
         {"key": "docs.doc.create", "description": "Create a document", "object_types": ["folder"]},
+        {"key": "docs.project.read", "object_types": ["project"]},
+        {"key": "docs.project.manage", "object_types": ["project"]},
+        {"key": "docs.project.create", "object_types": ["folder"]},
     ],
-    "object_types": [{"name": "doc", "read": READ, "create": "docs.doc.create", "manage": EDIT}],
+    "object_types": [
+        {"name": "doc", "read": READ, "create": "docs.doc.create", "manage": EDIT},
+        {
+            "name": "project",
+            "container": True,
+            "read": "docs.project.read",
+            "create": "docs.project.create",
+            "manage": "docs.project.manage",
+        },
+    ],
 }
-
-
-def add_projects_to_catalog(company: Company) -> None:
-    """Containers of the application's own types came with 0.5.0."""
-    keys = {verb: f"docs.project.{verb}" for verb in ["read", "create", "manage"]}
-    permissions = [
-        {"key": key, "object_types": ["folder" if verb == "create" else "project"]} for verb, key in keys.items()
-    ]
-    catalog = {
-        **CATALOG,
-        "permissions": CATALOG["permissions"] + permissions,
-        "object_types": CATALOG["object_types"] + [{"name": "project", "container": True, **keys}],
-    }
-    company.application(lambda client: client.apply_catalog(catalog))
 
 
 def sign_up(company: Company) -> str:
     user = company.new_name("u")
     company.add_user(user, company.apply([{"user": {"external_id": user}}])[0])
+    company.customers_users.add(user)
     with company.change() as model:
         model.active.add(user)
         model.groups[ALL_USERS].add(user)
@@ -54,26 +53,16 @@ def win_customer(company: Company) -> None:
     members = f"{customer}/members"
     team = f"{customer}/team"
     administrator = sign_up(company)
-    if company.is_upgraded:
-        company.application(
-            lambda client: client.create_customer(customer, "folder:docs", administrator=administrator, role="admin")
-        )
-    else:
-        structure: list[Change] = [
-            {"object": {"type": "folder", "external_id": customer, "parent": "folder:docs", "home": True}},
-            {"group": {"slug": members}},
-            {"ceiling": {"slug": "only", "scope": home, "excepts": [members]}},
-            {"member": {"group": members, "user": administrator}},
-            {"grant": {"subject": f"user:{administrator}", "scope": home, "role": "admin"}},
-        ]
-        company.apply(structure)
+    company.application(
+        lambda client: client.create_customer(customer, "folder:docs", administrator=administrator, role="admin")
+    )
     company.customers[customer] = administrator
     company.note_id(home)
     with company.change() as model:
         model.objects[home] = Object("folder:docs", only_for=members)
         model.groups[members] = {administrator}
         model.grants.append(Grant(administrator, "admin", home))
-    company.apply([{"group": {"slug": team, "members": [administrator]}}], administrator)
+    (company.ids[team],) = company.apply([{"group": {"slug": team, "members": [administrator]}}], administrator)
     company.application(lambda client: client.share(home, f"group:{team}", role="editor"), administrator)
     with company.change() as model:
         model.groups[team] = {administrator}
@@ -83,13 +72,10 @@ def win_customer(company: Company) -> None:
 
 def add_member(company: Company, customer: str, user: str) -> None:
     administrator = company.customers[customer]
-    if company.is_upgraded:
-        item: Change = {"member": {"customer": f"folder:{customer}", "user": user}}
-        company.application(
-            lambda client: client.apply_guarded("core.grant.manage", f"folder:{customer}", [item]), administrator
-        )
-    else:
-        company.apply([{"member": {"group": f"{customer}/members", "user": user}}], administrator)
+    item: Change = {"member": {"customer": f"folder:{customer}", "user": user}}
+    company.application(
+        lambda client: client.apply_guarded("core.grant.manage", f"folder:{customer}", [item]), administrator
+    )
     with company.change() as model:
         model.groups[f"{customer}/members"].add(user)
 
@@ -124,7 +110,8 @@ def invite_guest(company: Company) -> None:
     request = company.application(lambda client: client.request_access(document, role="reader", seconds=seconds), guest)
     company.application(lambda client: client.grant_request(request.id), administrator)
     with company.change() as model:
-        model.grants.append(Grant(guest, "reader", document, until=model.now + timedelta(seconds=seconds)))
+        until = model.now + timedelta(seconds=seconds)
+        model.grants.append(Grant(guest, "reader", document, until=until, request=request.id, approver=administrator))
 
 
 def create_document(company: Company) -> None:
@@ -146,14 +133,14 @@ def create_document(company: Company) -> None:
 
 
 def share_with_all_users(company: Company) -> None:
-    """The ceiling must keep the users of other customers out. From 0.5.0 on, a whole project is shared."""
+    """A whole project is shared, and the ceiling must keep the users of other customers out."""
     customer = choose_customer(company)
     administrator = company.customers[customer]
-    shared = company.new_name("project:p" if company.is_upgraded else "doc:d")
+    shared = company.new_name("project:p")
     company.create(shared, f"folder:{customer}", administrator)
-    if company.is_upgraded:
-        company.create(company.new_name("doc:d"), shared, administrator)
+    company.create(company.new_name("doc:d"), shared, administrator)
     company.application(lambda client: client.share(shared, f"group:{ALL_USERS}", role="reader"), administrator)
+    company.ids[ALL_USERS] = company.send(APPLICATION, f"GET groups/{ALL_USERS}")["id"]
     with company.change() as model:
         model.grants.append(Grant(ALL_USERS, "reader", shared))
 
@@ -164,13 +151,7 @@ def remove_member(company: Company) -> None:
     heir = company.customers[customer]
     others = sorted(company.model.groups[f"{customer}/members"] - {heir})
     user = company.choices.choice(others) if others else add_colleague(company, customer)
-    if company.is_upgraded:
-        company.application(lambda client: client.remove_member(customer, user, heir=heir), heir)
-    else:
-        company.apply([{"member": {"group": f"{customer}/members", "user": user}, "remove": True}], heir)
-        with company.change() as model:
-            model.groups[f"{customer}/members"].remove(user)
-        company.apply([{"leaver": {"home": f"folder:{customer}", "user": user, "heir": heir}}])
+    company.application(lambda client: client.remove_member(customer, user, heir=heir), heir)
     with company.change() as model:
         model.remove_from(f"folder:{customer}", user, heir)
         for group in ["members", "team"]:
@@ -184,8 +165,8 @@ def remove_member(company: Company) -> None:
 
 
 def win_or_lose_customer(company: Company) -> None:
-    """The SDK's call needs 0.5.0, and sends a single command for a customer of this size."""
-    if not company.is_upgraded or len(company.customers) <= CUSTOMERS_MIN:
+    """The SDK's call sends a single command for a customer of this size."""
+    if len(company.customers) <= CUSTOMERS_MIN:
         win_customer(company)
         return
     customer = choose_customer(company)

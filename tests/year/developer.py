@@ -1,4 +1,4 @@
-"""The result of the developer whose programs consume Charter's changes: both copies are exact."""
+"""The result of the developer whose programs consume Charter's changes: all three copies are exact."""
 
 from company import APPLICATION, AUDITOR, Company
 from expectations import wait_until
@@ -16,12 +16,16 @@ def wait_for_index(company: Company, newest_document: str) -> None:
     wait_until("the index has the newest document", has_caught_up)
 
 
+def expected_readers(company: Company) -> list[tuple[str, str]]:
+    accesses = company.model.accesses(company.model.now)
+    return [(access.user, access.document) for access in accesses if access.permission == READ]
+
+
 def compare_index(company: Company, newest_document: str) -> None:
     wait_for_index(company, newest_document)
     names = company.names()
     readers = company.index.readers()
-    allowed = [access for access in company.model.accesses(company.model.now) if access.permission == READ]
-    expected = [(access.user, access.document) for access in allowed]
+    expected = expected_readers(company)
     found = [(names[reader.user_id], names[reader.object_id]) for reader in readers]
     require_same(Result.CONSUMER, "the ids in the index", expected, found)
 
@@ -34,9 +38,43 @@ def compare_index(company: Company, newest_document: str) -> None:
 
 
 def crash_index(company: Company) -> None:
-    if company.is_upgraded:
-        company.index.kill()
-        company.index.start(company.tokens[APPLICATION])
+    company.index.restart(company.tokens[APPLICATION])
+
+
+def subscribe(company: Company) -> None:
+    """The steps follow docs/integrate/feed-on-nats.md."""
+    company.publisher.create_stream()
+    company.publisher.start(company.tokens[APPLICATION])
+    company.subscriber.start()
+
+
+def purge_stream(company: Company) -> None:
+    """The subscriber is down meanwhile, so that it has neither the last changes nor a state to begin with."""
+    company.subscriber.kill()
+    company.publisher.purge_stream()
+    company.subscriber.start()
+
+
+def wait_for_subscriber(company: Company, newest_document: str) -> list[list[str]]:
+    """A subscriber that is current and has a reader of the newest document must have everything else too."""
+    readers: list[list[str]] = []
+
+    def has_caught_up() -> bool:
+        company.publisher.expect_running()
+        company.subscriber.expect_running()
+        readers[:] = company.subscriber.current_readers()
+        return any(document == company.ids[newest_document] for _, document in readers)
+
+    wait_until("the subscriber is current, and has the newest document", has_caught_up)
+    return readers
+
+
+def compare_subscriber(company: Company, newest_document: str) -> None:
+    readers = wait_for_subscriber(company, newest_document)
+    names = company.names()
+    found = [(names[user], names[document]) for user, document in readers]
+    require_same(Result.SUBSCRIBER, "the subscriber's readers", expected_readers(company), found)
+    company.counts["readers of the subscriber"] = len(readers)
 
 
 def compare_stream(company: Company) -> None:

@@ -8,7 +8,7 @@ from results import Result, require
 EMPLOYEES_MIN = 6
 GIVEN_NAMES = ["Noor", "Jörg", "Иван", "Mei", "Olga", "Omar", "Zoë", "Kofi"]
 PERMISSIONS = [
-    *(f"core.user.{verb}" for verb in ["read", "create", "edit", "suspend", "delete"]),
+    *(f"core.user.{verb}" for verb in ["read", "create", "edit", "suspend", "delete", "recover"]),
     *(f"core.group.{verb}" for verb in ["read", "create", "edit", "manage", "delete"]),
 ]
 SCHEMAS = "urn:ietf:params:scim:schemas:core:2.0"
@@ -98,9 +98,7 @@ def rename(company: Company) -> None:
     employee = company.staff[user]
     names = new_names(company, employee.department)
     employee.display_name = names.display_name
-    # To change the login name of every employee, the directory needs `core.user.recover`, which 0.4.0 lacks.
-    if company.is_upgraded:
-        employee.login_name = names.login_name
+    employee.login_name = names.login_name
     replace(company, user, {"userName": employee.login_name, "displayName": employee.display_name})
 
 
@@ -168,9 +166,8 @@ def offboard(company: Company, user: str) -> None:
     company.administer(f"POST users/{company.ids[user]}/offboard", {"successor": company.ids[successor]})
     with company.change() as model:
         model.offboard(user, successor)
-    # From 0.5.0 on, an outdated copy of the directory can't bring the leaver back.
-    if company.is_upgraded:
-        require(Result.LEAVERS, not replace(company, user, {"active": True})["active"], f"{user} is active again.")
+    # An outdated copy of the directory can't bring the leaver back.
+    require(Result.LEAVERS, not replace(company, user, {"active": True})["active"], f"{user} is active again.")
 
 
 def rehire(company: Company) -> None:
@@ -194,10 +191,7 @@ def welcome_back(company: Company, user: str) -> None:
 
 
 def stop_owner(company: Company, user: str) -> None:
-    """From 0.5.0 on, the refused deletion of an owner still suspends them."""
-    if not company.is_upgraded:
-        suspend(company, user)
-        return
+    """The refused deletion of an owner still suspends them."""
     response = company.api.attempt(company.tokens[DIRECTORY], f"DELETE /scim/v2/Users/{company.ids[user]}")
     require(
         Result.LEAVERS, response.status_code == 409, f"The deletion of the owner {user} got {response.status_code}."

@@ -1,7 +1,7 @@
 """The founder leaves. The steps follow docs/administer/access.md and docs/administer/keepers.md."""
 
 import directory
-from company import APPLICATION, DIRECTORY, FOUNDER, SUCCESSOR, Company
+from company import APPLICATION, DIRECTORY, FOUNDER, SUCCESSOR, TRACKER, Company
 from results import Result, require
 
 
@@ -46,6 +46,7 @@ def take_secrets(company: Company) -> None:
         "the founder's token": own_token["secret"],
         "the directory's first token": company.tokens[DIRECTORY],
         "the application's first token": company.tokens[APPLICATION],
+        "the tracker's first token": company.tokens[TRACKER],
     }
 
 
@@ -56,7 +57,8 @@ def replace_what_the_founder_knows(company: Company) -> None:
     company.administer("PUT user/me/password", change)
     del company.sessions[SUCCESSOR]
     company.passwords[SUCCESSOR] = password
-    for service in [DIRECTORY, APPLICATION]:
+    for service in [DIRECTORY, APPLICATION, TRACKER]:
         company.issue_token(SUCCESSOR, service)
-    company.index.kill()
-    company.index.start(company.tokens[APPLICATION])
+    company.index.restart(company.tokens[APPLICATION])
+    company.publisher.restart(company.tokens[APPLICATION])
+    company.feeder.restart(company.tokens[TRACKER])

@@ -2,8 +2,20 @@
 
 import customers
 import directory
+import reports
 import staff
-from company import APPLICATION, AUDITOR, DEPARTMENTS, DIRECTORY, FOUNDER, SUCCESSOR, Company
+import tracker
+from company import (
+    APPLICATION,
+    AUDITOR,
+    DEPARTMENTS,
+    DIRECTORY,
+    ESCALATION_GROUPS,
+    FOUNDER,
+    HELP_DESK,
+    SUCCESSOR,
+    Company,
+)
 from model import ALL_PEOPLE, EDIT, READ, Grant, Object
 from processes import PASSWORD
 
@@ -24,6 +36,7 @@ def found(company: Company) -> None:
     appoint_administrators(company)
     connect_application(company)
     connect_directory(company)
+    open_help_desk(company)
     for department in DEPARTMENTS:
         open_department(company, department)
     prepare_escalation(company)
@@ -32,7 +45,12 @@ def found(company: Company) -> None:
         staff.write_document(company)
     for _ in range(FIRST_CUSTOMERS):
         customers.win_customer(company)
+    for _ in range(tracker.TEAMS_MIN):
+        tracker.open_or_close_team(company)
     company.stream.start(company.tokens[AUDITOR])
+    company.index.start(company.tokens[APPLICATION])
+    company.founded_at = company.model.now
+    reports.keep_checkpoint(company)
 
 
 def appoint_administrators(company: Company) -> None:
@@ -44,7 +62,7 @@ def appoint_administrators(company: Company) -> None:
     acceptance = {"secret": invitation["secret"], "password": company.passwords[SUCCESSOR]}
     company.api.send(None, "POST /api/v1/invitations/accept", acceptance)
     company.administer("POST grants", {"subject": f"user:{SUCCESSOR}", "role": "administrator", "scope": "global"})
-    create_service(company, AUDITOR, ["core.audit.read", "core.user.read"])
+    create_service(company, AUDITOR, "viewer")
     company.issue_token(SUCCESSOR, AUDITOR)
     with company.change() as model:
         model.active |= {FOUNDER, SUCCESSOR, AUDITOR}
@@ -52,10 +70,9 @@ def appoint_administrators(company: Company) -> None:
         model.groups[ALL_PEOPLE] |= {FOUNDER, SUCCESSOR}
 
 
-def create_service(company: Company, name: str, permissions: list[str]) -> None:
+def create_service(company: Company, name: str, role: str) -> None:
     company.add_user(name, company.administer("POST users", {"username": name, "kind": "service"})["id"])
-    company.administer("POST roles", {"slug": name, "scope": "global", "permissions": permissions})
-    company.administer("POST grants", {"subject": f"user:{name}", "role": name, "scope": "global"})
+    company.administer("POST grants", {"subject": f"user:{name}", "role": role, "scope": "global"})
 
 
 def connect_application(company: Company) -> None:
@@ -73,6 +90,7 @@ def connect_application(company: Company) -> None:
     for folder in ["folder:handbook", "folder:production", "folder:board"]:
         company.create(folder, "folder:company")
         company.create(company.new_name("doc:d"), folder)
+    company.ids[ALL_PEOPLE] = company.administer(f"GET groups/{ALL_PEOPLE}")["id"]
     allow(company, ALL_PEOPLE, "reader", "folder:handbook")
     company.apply([{"object": {"type": "folder", "external_id": "board", "owner": FOUNDER, "inherits": False}}])
     with company.change() as model:
@@ -80,12 +98,21 @@ def connect_application(company: Company) -> None:
 
 
 def connect_directory(company: Company) -> None:
-    create_service(company, DIRECTORY, directory.PERMISSIONS)
+    company.administer("POST roles", {"slug": DIRECTORY, "scope": "global", "permissions": directory.PERMISSIONS})
+    create_service(company, DIRECTORY, DIRECTORY)
     company.issue_token(FOUNDER, DIRECTORY)
     with company.change() as model:
         model.active.add(DIRECTORY)
-    # A directory can add members only to groups whose permissions it has.
+        model.privileged.add(DIRECTORY)
+    # In release 0.5.0, a directory can add members only to groups whose permissions it has.
     allow(company, DIRECTORY, "editor", "folder:company")
+
+
+def open_help_desk(company: Company) -> None:
+    company.administer("POST roles", {"slug": HELP_DESK, "scope": "global", "permissions": ["core.user.suspend"]})
+    company.add_user(HELP_DESK, company.administer("POST users", {"username": HELP_DESK, "kind": "service"})["id"])
+    with company.change() as model:
+        model.active.add(HELP_DESK)
 
 
 def open_department(company: Company, department: str) -> None:
@@ -101,7 +128,7 @@ def open_department(company: Company, department: str) -> None:
 
 
 def prepare_escalation(company: Company) -> None:
-    for group in ["on-call", "leads"]:
+    for group in ESCALATION_GROUPS:
         directory.create_group(company, group)
     for head in company.heads.values():
         directory.join(company, head, "leads")
@@ -120,7 +147,7 @@ def prepare_escalation(company: Company) -> None:
 
 def allow(company: Company, subject: str, role: str, scope: str) -> None:
     kind = "group" if subject in company.model.groups else "user"
-    named = f"{kind}:{company.ids.get(subject, subject)}"
+    named = f"{kind}:{company.ids[subject]}"
     company.administer("POST grants", {"subject": named, "role": f"docs.{role}", "scope": company.reference(scope)})
     with company.change() as model:
         model.grants.append(Grant(subject, role, scope))

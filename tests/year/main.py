@@ -12,8 +12,10 @@ from pathlib import Path
 import administrator
 import auditor
 import developer
+import feeding
 import founding
 import operations
+import reports
 import reviews
 import staff
 from company import Company, Programs
@@ -59,8 +61,10 @@ def end_month(company: Company, month: Month) -> None:
     company.model.end_grants(lambda grant: grant.until is not None)
     administrator.check_everything(company)
     administrator.try_taken_secrets(company)
+    developer.compare_index(company, report)
     if company.is_upgraded:
-        developer.compare_index(company, report)
+        developer.compare_subscriber(company, report)
+        feeding.compare_answers(company)
     company.month_ends.append(company.model.now)
     if month.ends_quarter:
         reviews.review_access(company)
@@ -73,6 +77,7 @@ def end_year(company: Company) -> None:
     operations.expect_nothing_lost(company)
     administrator.try_passwords(company)
     auditor.compare_periods(company)
+    reports.compare_reports(company)
     reviews.verify_evidence(company)
     for server in company.servers:
         server.stop()
@@ -110,7 +115,7 @@ def run(programs: Programs, seed: int, is_short: bool, planted: str | None) -> N
 def main() -> None:
     parser = argparse.ArgumentParser(prog="run.sh", description=__doc__)
     parser.add_argument("program", type=Path, help="the program `charter` to test")
-    parser.add_argument("--old", type=Path, help="the program of 0.4.0; without it, the upgrade is only a restart")
+    parser.add_argument("--old", type=Path, help="the program of 0.5.0; without it, the upgrade is only a restart")
     parser.add_argument("--seed", type=int, default=1)
     parser.add_argument("--short", action="store_true", help="play four short months")
     parser.add_argument("--plant", choices=[*FAULTS, "each"], help="pass only if the year notices this fault")

@@ -29,6 +29,9 @@ class Grant:
     denies: bool = False
     until: datetime | None = None
     is_escalation: bool = False
+    # These are the id of the request that led to the grant, and the user who approved that request.
+    request: str | None = None
+    approver: str | None = None
 
 
 @dataclass
@@ -46,6 +49,8 @@ class Model:
     now: datetime = BEGINNING
     active: set[str] = field(default_factory=set)
     administrators: set[str] = field(default_factory=set)
+    # These users may change who may do what, without being administrators.
+    privileged: set[str] = field(default_factory=set)
     groups: dict[str, set[str]] = field(default_factory=lambda: {ALL_PEOPLE: set(), ALL_USERS: set()})
     objects: dict[str, Object] = field(default_factory=dict)
     grants: list[Grant] = field(default_factory=list)

@@ -6,13 +6,15 @@ import shutil
 from contextlib import ExitStack
 from pathlib import Path
 
-import customers
 import developer
 import directory
+import feeding
+import founding
 import staff
 import tables
+import verdict
 from api import Json
-from company import APPLICATION, AUDITOR, DIRECTORY, Company
+from company import AUDITOR, DIRECTORY, TRACKER, Company
 from expectations import wait_until
 from processes import Server, create_database, drop_database
 from results import Result, require, require_same
@@ -23,6 +25,8 @@ def start_servers(stack: ExitStack, folder: Path, program: str) -> list[Server]:
         "CHARTER_DATABASE_URL": create_database(),
         "CHARTER_NATS_URL": os.environ["CHARTER_TEST_NATS_URL"],
         "CHARTER_BACKUPS": str(folder / "backups"),
+        "CHARTER_BACKUP_EVERY": "1d",
+        "CHARTER_BACKUP_CHANGES_EVERY": "2s",
     }
     servers = [Server(stack, folder / name, settings) for name in ["first", "second"]]
     servers[0].start(program)
@@ -32,7 +36,7 @@ def start_servers(stack: ExitStack, folder: Path, program: str) -> list[Server]:
 
 
 def upgrade_first_server(company: Company) -> None:
-    """The jobs after this job reach both releases. A backup of the old release is the only whole backup."""
+    """The jobs after this job reach both releases. A restore will begin with the backup of the old release."""
     first = company.servers[0]
     first.run(company.programs.old, "backup")
     first.run(company.programs.new, "system", "migrate")
@@ -44,14 +48,26 @@ def upgrade_second_server(company: Company) -> None:
     replace_program(company, company.servers[1])
     company.stream.start(company.tokens[AUDITOR])
     company.is_upgraded = True
-    company.administer(f"PATCH roles/{DIRECTORY}", {"permissions": [*directory.PERMISSIONS, "core.user.recover"]})
-    customers.add_projects_to_catalog(company)
-    company.index.start(company.tokens[APPLICATION])
+    narrow_directory(company)
+    developer.subscribe(company)
+    feeding.adopt_charter(company)
+
+
+def narrow_directory(company: Company) -> None:
+    """As the upgrade notes say, the directory no longer needs what its groups have been granted."""
+    query = f"subject=user:{company.ids[DIRECTORY]}&scope={company.reference('folder:company')}"
+    (grant,) = company.administer(f"GET grants?{query}")["items"]
+    company.administer(f"DELETE grants/{grant['id']}")
+    with company.change() as model:
+        model.end_grants(lambda grant: grant.subject == DIRECTORY)
+    # An administrator has made the groups for escalations eligible, so the directory still needs their role.
+    founding.allow(company, DIRECTORY, "editor", "folder:production")
 
 
 def replace_program(company: Company, server: Server) -> None:
+    """Without the setting, the new release writes a segment within seconds of each change."""
     server.stop()
-    server.variables["CHARTER_BACKUP_CHANGES_EVERY"] = "2s"
+    del server.variables["CHARTER_BACKUP_CHANGES_EVERY"]
     server.start(company.programs.new)
 
 
@@ -82,9 +98,14 @@ def wait_for_tables(company: Company) -> None:
 
 def lose_database(company: Company) -> None:
     """Only the backups and NATS survive. An escalation has just begun, so it is likely to end during the outage."""
+    # The trial lacks the last segment but one, so that segment must be later than every whole backup.
+    for _ in range(2):
+        staff.write_report(company)
+        wait_for_segment(company)
     staff.escalate(company)
-    crash_after_segment(company)
-    restore(company)
+    head = crash_after_segment(company)
+    verdict.try_without_a_segment(company, head)
+    restore(company, head)
 
 
 def last_backed_up_offset(company: Company) -> int:
@@ -92,18 +113,23 @@ def last_backed_up_offset(company: Company) -> int:
     return max((int(row["last"]) for row in rows if row["kind"] == "segments"), default=0)
 
 
-def crash_after_segment(company: Company) -> None:
+def wait_for_segment(company: Company) -> None:
+    wait_until("a segment has the last change", lambda: last_backed_up_offset(company) >= company.api.version)
+
+
+def crash_after_segment(company: Company) -> int:
+    """Returns the offset of the last event."""
     # The index would exit at an outage before its first page, and it may just have been started.
     developer.wait_for_index(company, staff.write_report(company))
     while True:
-        wait_until("a segment has the last change", lambda: last_backed_up_offset(company) >= company.api.version)
+        wait_for_segment(company)
         company.stream.kill()
         for server in company.servers:
             server.kill()
         # Housekeeping may have recorded an expiry since. Losing that event is no fault, but would fork the stream.
         head = company.servers[0].record(company.programs.new, "system", "verify")["head"]
         if head == last_backed_up_offset(company):
-            return
+            return int(head)
         company.api.version = head
         start_again(company)
 
@@ -114,16 +140,17 @@ def start_again(company: Company) -> None:
     company.stream.start(company.tokens[AUDITOR])
 
 
-def restore(company: Company, *options: str) -> None:
-    first = company.servers[0]
-    drop_database(first.variables["CHARTER_DATABASE_URL"])
+def restore(company: Company, head: int, *options: str) -> None:
+    drop_database(company.servers[0].variables["CHARTER_DATABASE_URL"])
     database = create_database()
     for server in company.servers:
         shutil.rmtree(server.variables["CHARTER_DATA"])
         server.variables["CHARTER_DATABASE_URL"] = database
-    first.run(company.programs.new, "system", "restore", "--take-over", "--keep-credentials", *options)
+    restored = verdict.restore(company, "--take-over", "--keep-credentials", *options)
     expect_whole_log(company)
+    verdict.expect_complete(restored, head)
     start_again(company)
+    company.feeder.restart(company.tokens[TRACKER])
     company.sessions.clear()
     company.counts["restores"] += 1
 

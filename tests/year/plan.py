@@ -4,18 +4,21 @@ import random
 from collections.abc import Callable
 from dataclasses import dataclass
 
+import administrator
 import customers
 import developer
 import directory
 import founder
 import operations
 import staff
+import tracker
 from company import Company
 
 Job = Callable[[Company], None]
 
 # This is how often each job is done in a month of the whole year. The short year does each job once a month.
 EVERYDAY_JOBS: dict[Job, int] = {
+    administrator.switch_help_desk: 1,
     directory.hire: 2,
     directory.move: 2,
     directory.rename: 2,
@@ -27,6 +30,7 @@ EVERYDAY_JOBS: dict[Job, int] = {
     staff.move_document: 2,
     staff.replace_document: 1,
     staff.share: 4,
+    staff.share_with_department: 2,
     staff.keep_out: 1,
     staff.request_access: 5,
     staff.escalate: 2,
@@ -38,6 +42,12 @@ EVERYDAY_JOBS: dict[Job, int] = {
     customers.share_with_all_users: 1,
     customers.remove_member: 2,
     developer.crash_index: 1,
+    tracker.open_or_close_team: 1,
+    tracker.join_team: 3,
+    tracker.write_issue: 2,
+    tracker.change_member: 2,
+    tracker.change_issue: 3,
+    tracker.roll_back: 1,
 }
 
 
@@ -63,7 +73,7 @@ def plan_year(seed: int, is_short: bool, planted: Job | None) -> list[Month]:
     start = choices.randrange(len(jobs) // 2)
     jobs.insert(start + len(jobs) // 2, operations.upgrade_second_server)
     jobs.insert(start, operations.upgrade_first_server)
-    for job in [founder.leave, operations.rebuild_tables, operations.lose_database]:
+    for job in [founder.leave, operations.rebuild_tables, operations.lose_database, developer.purge_stream]:
         jobs = choices.choice(months[upgrade + 1 :]).jobs
         jobs.insert(choices.randrange(len(jobs)), job)
     if planted is not None:

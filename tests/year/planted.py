@@ -1,5 +1,6 @@
 """Faults that the year must notice. Each is a job that does harm behind the model's back."""
 
+import shlex
 import shutil
 from collections.abc import Callable
 from dataclasses import dataclass
@@ -8,6 +9,7 @@ import developer
 import directory
 import operations
 import staff
+import tracker
 from company import APPLICATION, Company
 from model import READ
 from results import Result
@@ -48,10 +50,10 @@ def restore_outdated_backups(company: Company) -> None:
     shutil.copytree(backups, outdated)
     operations.start_again(company)
     directory.rename(company)
-    operations.crash_after_segment(company)
+    head = operations.crash_after_segment(company)
     shutil.rmtree(backups)
     outdated.rename(backups)
-    operations.restore(company, "--nats-url", "none")
+    operations.restore(company, head, "--nats-url", "none")
 
 
 def skip_changes_in_index(company: Company) -> None:
@@ -64,10 +66,42 @@ def skip_changes_in_index(company: Company) -> None:
     company.index.start(company.tokens[APPLICATION])
 
 
+def move_for_a_moment(company: Company) -> None:
+    """No period changes, because the group has no grant. Only the report on movers shows the visit."""
+    user = company.employees()[0]
+    membership = f"groups/{company.ids['leads']}/members/{company.ids[user]}"
+    company.administer(f"PUT {membership}")
+    company.administer(f"DELETE {membership}")
+
+
+def hide_exit_code_of_restores(company: Company) -> None:
+    script = company.folder / "always-successful"
+    script.write_text(f'#!/bin/sh\n{shlex.quote(company.programs.new)} "$@"\nexit 0\n')
+    script.chmod(0o755)
+    company.restorer = str(script)
+
+
+def ignore_losses_in_subscriber(company: Company) -> None:
+    company.subscriber.restart_with_change('.get("lost", [])', '.get("unknown", [])')
+    developer.wait_for_subscriber(company, staff.write_report(company))
+    directory.leave(company)
+
+
+def remove_member_without_mark(company: Company) -> None:
+    company.tracker.execute("DROP TRIGGER membership_deleted")
+    company.tracker.execute("DROP TRIGGER share_deleted")
+    company.tracker.execute("DELETE FROM memberships")
+    tracker.commit(company)
+
+
 FAULTS = {
     "leaver": Fault(let_leaver_back_in, Result.LEAVERS),
     "refusal": Fault(drop_new_employee_from_group, Result.EVERYDAY),
     "period": Fault(share_for_a_moment, Result.AUDITOR),
+    "report": Fault(move_for_a_moment, Result.REPORTS),
+    "verdict": Fault(hide_exit_code_of_restores, Result.VERDICT),
     "segment": Fault(restore_outdated_backups, Result.OPERATOR),
     "index": Fault(skip_changes_in_index, Result.CONSUMER),
+    "losses": Fault(ignore_losses_in_subscriber, Result.SUBSCRIBER),
+    "mark": Fault(remove_member_without_mark, Result.FEEDING),
 }

@@ -14,8 +14,12 @@ class Result(Enum):
     LEAVERS = "no leaver has access"
     EVERYDAY = "no everyday request was refused or answered wrongly"
     AUDITOR = "the auditor's periods and reviews equal the model's"
+    REPORTS = "the auditor's eight reports equal the model"
     OPERATOR = "the operator lost nothing"
+    VERDICT = "a restore's verdict is true"
     CONSUMER = "the consumer's index is exact"
+    SUBSCRIBER = "the subscriber on NATS is exact whenever it says that it is current"
+    FEEDING = "Charter equals the tracker's tables"
 
 
 class Wrong(Failure):

@@ -57,7 +57,7 @@ def expected_items(company: Company) -> list[str]:
 
 def describe(item: Json, names: dict[str, str]) -> str:
     subject = item["subject"].get("user") or item["subject"]["group"]
-    name = names.get(subject["id"]) or subject["slug"]
+    name = names[subject["id"]]
     if item["kind"] == "membership":
         return f"{name} in {names[item['group']['id']]}"
     return f"{name} on {names[item['scope']['object']['id']]}"

@@ -1,6 +1,6 @@
 """The jobs of employees: they write and share documents, ask for access, and escalate."""
 
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from datetime import timedelta
 
 import directory
@@ -78,6 +78,19 @@ def share(company: Company) -> None:
         model.grants.append(Grant(pair.colleague, role, pair.document))
 
 
+def share_with_department(company: Company) -> None:
+    """The directory must still be able to fill the department's group."""
+    document = company.choices.choice(documents_of_departments(company))
+    department = company.choices.choice(DEPARTMENTS)
+    if company.model.has_grant(department, document):
+        return
+    role = company.choices.choice(["reader", "editor"])
+    shared = {"subject": f"group:{company.ids[department]}", "role": f"docs.{role}"}
+    company.send(owner_of(company, document), "POST grants", {**shared, "scope": company.reference(document)})
+    with company.change() as model:
+        model.grants.append(Grant(department, role, document))
+
+
 def keep_out(company: Company) -> None:
     pair = choose_pair(company)
     denied = {
@@ -109,7 +122,9 @@ def request_access(company: Company) -> None:
     company.send(pair.owner, f"POST access-requests/{request.id}/grant", {"seconds": seconds})
     with company.change() as model:
         until = None if seconds is None else model.now + timedelta(seconds=seconds)
-        model.grants.append(Grant(pair.colleague, role, pair.document, until=until))
+        model.grants.append(
+            Grant(pair.colleague, role, pair.document, until=until, request=request.id, approver=pair.owner)
+        )
 
 
 def take_role(company: Company, seconds: int) -> tuple[str, str]:
@@ -125,11 +140,13 @@ def take_role(company: Company, seconds: int) -> tuple[str, str]:
     target = {"role": "responder", "scope": company.reference("folder:production")}
     body = {**target, "seconds": seconds, "reason": EMERGENCY, "break_glass": breaks_glass}
     escalation = company.send(user, "POST escalations", body)["id"]
-    if not breaks_glass:
-        company.send(company.choices.choice(list(company.heads.values())), f"POST escalations/{escalation}/approve", {})
+    approver = None if breaks_glass else company.choices.choice(list(company.heads.values()))
+    if approver is not None:
+        company.send(approver, f"POST escalations/{escalation}/approve", {})
     with company.change() as model:
         until = model.now + timedelta(seconds=seconds)
-        model.grants.append(Grant(user, "responder", "folder:production", until=until, is_escalation=True))
+        grant = Grant(user, "responder", "folder:production", until=until, is_escalation=True)
+        model.grants.append(replace(grant, request=escalation, approver=approver))
     return user, escalation
 
 
