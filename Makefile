@@ -238,10 +238,12 @@ programs:
 build:
 	$(BUILD_TESTED) $(PROGRAM_TARGETS) --tests
 
+# Each file is replaced in one step, because another suite may be reading it.
 test-programs:
-	$(CARGO) metadata --locked --format-version 1 --filter-platform host-tuple >$(TEST_METADATA)
+	$(CARGO) metadata --locked --format-version 1 --filter-platform host-tuple >$(TEST_METADATA).$$$$ && \
+	  mv $(TEST_METADATA).$$$$ $(TEST_METADATA)
 	cargo-nextest nextest list --locked $(TESTED) --tests --list-type binaries-only --message-format json \
-	  >$(TEST_PROGRAMS)
+	  >$(TEST_PROGRAMS).$$$$ && mv $(TEST_PROGRAMS).$$$$ $(TEST_PROGRAMS)
 
 # the same for the runner of the suites, which asks each test program for its tests
 test-artifacts:
