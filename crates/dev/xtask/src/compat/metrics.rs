@@ -1,5 +1,5 @@
-//! The metrics that the server's table of metrics lacks: those of escalations, of a follower, of the connector and of
-//! an actor node. Their names are literals in the source, so they are searched for as text.
+//! The metrics that the server's table of metrics lacks: those of escalations, of a follower, of `sync`, of the
+//! connector and of an actor node. Their names are literals in the source, so they are searched for as text.
 
 use super::codes::literals;
 use crate::tree::Tree;
@@ -10,11 +10,18 @@ const FOLDERS: &[&str] = &[
     "crates/deploys/actors/src/",
     "crates/sdk/bus-nats/src/",
     "crates/sdk/follower/src/",
+    "crates/sdk/sync/src/",
     "crates/escalation/escalation-host/src/",
     "crates/escalation/kubernetes/src/",
 ];
-const PREFIXES: &[&str] =
-    &["charter_actors_", "charter_escalation", "charter_follower_", "charter_kubernetes_", "kube_escalate_"];
+const PREFIXES: &[&str] = &[
+    "charter_actors_",
+    "charter_escalation",
+    "charter_follower_",
+    "charter_kubernetes_",
+    "charter_sync_",
+    "kube_escalate_",
+];
 
 /// Returns the names of the metrics.
 pub(crate) fn names(tree: &Tree) -> impl Iterator<Item = &str> {

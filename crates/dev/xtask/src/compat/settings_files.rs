@@ -35,6 +35,7 @@ const PARTS: &[Part] = &[
     part("minetest host.toml", "crates/modules/minetest/src/settings.rs", "HostSettings"),
     part("minetest server", "crates/modules/minetest/src/settings.rs", "ServerSettings"),
     part("minetest server restart", "crates/modules/minetest/src/settings.rs", "RestartPolicy"),
+    part("sync", "crates/sdk/sync/src/file.rs", "SyncFile"),
 ];
 
 /// What `#[serde(…)]` says about the names in a file.
