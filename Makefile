@@ -69,8 +69,8 @@ BUILD_TESTED = $(CARGO) build $(FLAGS) --profile test $(TESTED)
 QUICK := $(BUILT)/quick
 # runs the suites; see crates/dev/suites
 SUITES := $(BUILT)/debug/examples/suites
-# what nextest needs to run the built tests
-TEST_PROGRAMS := $(BUILT)/test-programs.json
+# What nextest needs to run the built tests. Suites that run side by side can differ in WITH, and so in their lists.
+TEST_PROGRAMS = $(BUILT)/test-programs$(subst $() ,,$(WITH:%=-%)).json
 TEST_METADATA := $(BUILT)/test-metadata.json
 # runs a test on each chosen store, one after the other, with its output and without a time limit
 LONG_RUN = $(MAKE) --no-print-directory tests PROFILE=long NEXTEST_FLAGS=--no-capture \
