@@ -121,6 +121,11 @@ impl AccessIndex {
         self.rows == *rows || self.left_at.get(&hash_of(rows)).is_some_and(|left_at| *left_at >= since)
     }
 
+    /// Returns whether the index had exactly these rows at any time.
+    pub fn ever_had(&self, rows: &RowIds) -> bool {
+        self.rows == *rows || self.left_at.contains_key(&hash_of(rows))
+    }
+
     /// Compares the index with "who can", on its own objects and on the given objects. An object whose access changes
     /// during the comparison is left out. Returns how many objects were compared.
     ///

@@ -25,6 +25,10 @@ pub(super) struct Subscriber {
     lines: mpsc::Receiver<Line>,
     /// The rows that the subscriber holds to be current, or `None` while it does not claim that.
     pub(super) current: Option<RowIds>,
+    /// When the subscriber first reported those rows.
+    claimed_at: Instant,
+    /// Whether the reader over HTTP has ever had the rows of the previous claim.
+    knew_previous_claim: bool,
     pub(super) confirmations: usize,
     /// The lines that said that the subscriber is not current.
     pub(super) alarms: Vec<String>,
@@ -45,7 +49,15 @@ impl Subscriber {
                 .map_while(Result::ok)
                 .try_for_each(|text| sender.send(Line { at: Instant::now(), text }))
         });
-        Ok(Self { process: Background(process), lines, current: None, confirmations: 0, alarms: Vec::new() })
+        Ok(Self {
+            process: Background(process),
+            lines,
+            current: None,
+            claimed_at: Instant::now(),
+            knew_previous_claim: true,
+            confirmations: 0,
+            alarms: Vec::new(),
+        })
     }
 
     /// Reads the new reports. Each claim stands until the next report, and must be recent enough until then.
@@ -53,7 +65,13 @@ impl Subscriber {
         ensure!(self.process.0.try_wait()?.is_none(), "the subscriber has ended");
         while let Ok(line) = self.lines.try_recv() {
             self.require_recent(truth, line.at)?;
-            self.current = line.text.strip_prefix("current: ").map(serde_json::from_str).transpose()?;
+            let claim = line.text.strip_prefix("current: ").map(serde_json::from_str).transpose()?;
+            if claim != self.current {
+                self.knew_previous_claim = self.current.as_ref().is_none_or(|rows| truth.ever_had(rows));
+                self.claimed_at = line.at;
+                self.current = claim;
+                self.print_unknown_claim(truth);
+            }
             match self.current {
                 Some(_) => self.confirmations += 1,
                 None => self.alarms.push(line.text),
@@ -62,9 +80,24 @@ impl Subscriber {
         self.require_recent(truth, Instant::now())
     }
 
+    fn print_unknown_claim(&self, truth: &AccessIndex) {
+        let Some(rows) = self.current.as_ref().filter(|rows| !truth.ever_had(rows)) else { return };
+        let difference: Vec<_> = rows.symmetric_difference(&truth.rows).collect();
+        println!("The reader over HTTP has not had the subscriber's rows. They now differ in {difference:?}");
+    }
+
+    /// Two readers can get the end of a grant and a simultaneous command in different orders. So the subscriber may
+    /// claim rows that `truth` never had, but not twice in a row. A lost change would spoil every later claim.
     fn require_recent(&self, truth: &AccessIndex, at: Instant) -> anyhow::Result<()> {
         let Some(rows) = &self.current else { return Ok(()) };
-        ensure!(truth.had_since(rows, at - WRONG_FOR_MAX), "the subscriber trusts outdated rows: {rows:?}");
+        let since = at - WRONG_FOR_MAX;
+        if truth.ever_had(rows) {
+            ensure!(truth.had_since(rows, since), "the subscriber trusts outdated rows: {rows:?}");
+        } else {
+            let has_timed_grants = truth.rows_by_cause.contains_key("time");
+            let is_passing = self.knew_previous_claim && self.claimed_at >= since;
+            ensure!(has_timed_grants && is_passing, "the subscriber trusts wrong rows: {rows:?}");
+        }
         Ok(())
     }
 }
