@@ -36,7 +36,7 @@ CREATE TRIGGER membership_deleted AFTER DELETE ON memberships
 CREATE TRIGGER issue_added AFTER INSERT ON issues
   BEGIN INSERT INTO charter_marks (changed) VALUES ('team:' || NEW.team); END;
 CREATE TRIGGER issue_changed AFTER UPDATE ON issues
-  BEGIN INSERT INTO charter_marks (changed) VALUES ('team:' || OLD.team); END;
+  BEGIN INSERT INTO charter_marks (changed) VALUES ('team:' || OLD.team), ('team:' || NEW.team); END;
 CREATE TRIGGER share_added AFTER INSERT ON shares
   BEGIN INSERT INTO charter_marks (changed) VALUES ('team:' || NEW.team); END;
 CREATE TRIGGER share_deleted AFTER DELETE ON shares
