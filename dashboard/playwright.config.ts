@@ -53,6 +53,8 @@ export default defineConfig<Options>({
     {
       name: "journeys-keyboard",
       ...JOURNEYS,
+      // These journeys count the clicks of a mouse.
+      testIgnore: "journeys/everyday.spec.ts",
       grep: KEYBOARD_JOURNEYS,
       use: { input: "keyboard", colorScheme: "dark" },
     },
