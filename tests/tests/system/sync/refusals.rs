@@ -55,6 +55,58 @@ async fn new_deny_applies_without_its_unknown_permission_or_invalid_time() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn deny_on_unregistered_object_makes_only_that_object_private() {
+    let mut tracker = loaded(Kind::Sqlite).await;
+    assert!(tracker.can_in_project(1, 77, 1).await);
+    tracker
+        .set_file(&with_deny(&format!("'user:1' AS subject, '{READ}' AS permissions, 'task:77' AS scope")));
+
+    for _ in 0..2 {
+        assert!(tracker.sync_with_exit(1).contains("on task:77: no row has this object"));
+        assert!(!tracker.can_in_project(1, 77, 1).await);
+        assert!(tracker.can_in_project(1, 78, 1).await && tracker.can(1, 11).await);
+    }
+
+    tracker.database.run("INSERT INTO tasks VALUES (77, 1, false, NULL)").await;
+    tracker.sync();
+    assert!(!tracker.can(1, 77).await);
+    tracker.set_file(FILE);
+    tracker.sync();
+    assert!(tracker.can(1, 77).await);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn deny_without_usable_scope_applies_to_its_container() {
+    let tracker = loaded(Kind::Sqlite).await;
+    // The query of projects has no column `inherits`.
+    for scope in ["NULL", "'project:77'"] {
+        let deny = format!("'user:1' AS subject, '{READ}' AS permissions, 'self_only' AS affects");
+        tracker.set_file(&with_deny(&format!("{deny}, {scope} AS scope")));
+        for _ in 0..2 {
+            tracker.sync_with_exit(1);
+            assert!(!tracker.can(1, 11).await, "{scope}");
+        }
+        tracker.set_file(FILE);
+        tracker.sync();
+        assert!(tracker.can(1, 11).await);
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn deny_with_wrong_container_is_reported_and_moves_no_object() {
+    let mut tracker = loaded(Kind::Sqlite).await;
+    tracker.database.run("INSERT INTO projects VALUES (7, 2, false)").await;
+    tracker.database.run("INSERT INTO tasks VALUES (77, 7, false, NULL)").await;
+    tracker.sync();
+    tracker
+        .set_file(&with_deny(&format!("'user:1' AS subject, '{READ}' AS permissions, 'task:77' AS scope")));
+
+    assert!(tracker.sync_with_exit(1).contains("the row of this object has another `container`"));
+
+    assert!(tracker.can(2, 77).await && !tracker.can(1, 77).await);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn denied_user_does_not_become_the_owner() {
     let mut tracker = loaded(Kind::Sqlite).await;
     tracker

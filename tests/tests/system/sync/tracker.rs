@@ -161,6 +161,16 @@ impl Tracker {
         response.body["allowed"] == true
     }
 
+    /// Asks about a task of a project, which need not be registered.
+    pub(super) async fn can_in_project(&self, user: u8, task: u8, project: u8) -> bool {
+        let question = json!({
+            "user": user.to_string(), "permission": READ,
+            "object": format!("task:{task}"), "parent": format!("project:{project}"),
+        });
+        let response = self.application.post("/api/v1/check", &question).await.unwrap().expect(200).unwrap();
+        response.body["allowed"] == true
+    }
+
     pub(super) async fn object(&self, path: &str) -> Option<Value> {
         let response = self.application.get(&format!("/api/v1/objects/{path}")).await.unwrap();
         assert!([200, 404].contains(&response.status), "{}", response.body);

@@ -1,6 +1,6 @@
 //! What the tables have for one part, in the order in which it can be created.
 
-use super::rows::Row;
+use super::{rows::Row, stray_denies::DeniedObject};
 use crate::{
     file::Queries,
     item::{Item, Kind, text},
@@ -10,7 +10,7 @@ use crate::{
 use chrono::{SecondsFormat, Utc};
 use std::{
     cmp::Reverse,
-    collections::{HashMap, HashSet},
+    collections::{BTreeMap, HashMap, HashSet},
 };
 
 /// The server allows no deeper tree, and a cycle of parents ends here.
@@ -22,7 +22,7 @@ pub(crate) struct InvalidRows {
     pub(crate) faults: Vec<Fault>,
     /// Whether a row was left out. An object that seems to be gone may be that row, so no object is deleted.
     pub(crate) lacks_row: bool,
-    /// Whether a row that may be a deny was left out, so that no deny is removed.
+    /// Whether a row that may be a deny was left out or lacks a value, so that no deny is removed.
     pub(crate) lacks_deny: bool,
 }
 
@@ -48,6 +48,7 @@ pub(crate) struct Content {
 
 impl Content {
     pub(super) fn push(&mut self, row: Row) {
+        self.invalid.lacks_deny |= row.fault.is_some() && row.item.kind == Kind::Deny;
         match row.fault {
             Some(fault) if !row.is_usable => return self.invalid.leave_out(&row.item, fault),
             fault => self.invalid.faults.extend(fault),
@@ -60,8 +61,17 @@ impl Content {
         self.items.iter().any(|item| is_object(item) && item.place.as_deref() == Some(reference))
     }
 
-    pub(super) fn tidy(&mut self, file: &Queries, part: &Part, folder: &str) {
-        self.settle_contradictions(file, part, folder);
+    /// `folder` is the application's folder, as `folder:<id>`.
+    pub(super) fn tidy(
+        &mut self,
+        file: &Queries,
+        part: &Part,
+        folder: &str,
+        denied_objects: &BTreeMap<String, DeniedObject>,
+    ) {
+        let around = part.container().map_or_else(|| folder.to_owned(), |id| file.container_reference(id));
+        self.settle_contradictions(file, &around);
+        self.settle_stray_denies(denied_objects, &around);
         self.put_parents_first();
         self.keep_longest_of_equal_grants();
     }

@@ -7,14 +7,13 @@ use super::{
 use crate::{
     file::Queries,
     item::{Item, Kind, Source, text},
-    part::Part,
 };
 use serde_json::Value;
 use std::collections::{HashMap, HashSet};
 
 impl Content {
-    /// `folder` is the application's folder, as `folder:<id>`.
-    pub(super) fn settle_contradictions(&mut self, file: &Queries, part: &Part, folder: &str) {
+    /// `around` is the part's container, or else the application's folder.
+    pub(super) fn settle_contradictions(&mut self, file: &Queries, around: &str) {
         let objects: HashSet<Box<str>> =
             self.items.iter().filter(|item| is_object(item)).filter_map(|item| item.place.clone()).collect();
         let is_foreign = |reference: &str| !objects.contains(reference) && has_query(file, reference);
@@ -22,9 +21,7 @@ impl Content {
         self.leave_out_stray_allows(is_foreign);
         // The parent may be a row that was left out, and that Charter still has.
         if !self.invalid.lacks_row {
-            let around =
-                part.container().map_or_else(|| folder.to_owned(), |id| file.container_reference(id));
-            self.bring_back_stray_objects(is_foreign, &around);
+            self.bring_back_stray_objects(is_foreign, around);
         }
         self.take_objects_from_denied_owners();
     }
@@ -106,7 +103,7 @@ impl Content {
 }
 
 /// Whether the file has a query for the objects of a reference's type.
-fn has_query(file: &Queries, reference: &str) -> bool {
+pub(super) fn has_query(file: &Queries, reference: &str) -> bool {
     let object_type = reference.split_once(':').map_or(reference, |(object_type, _)| object_type);
     // The application's own folder is a folder too, and no query has it.
     object_type != "folder"

@@ -5,6 +5,7 @@ mod content;
 mod contradictions;
 mod prepared;
 mod rows;
+mod stray_denies;
 mod values;
 
 pub(crate) use content::{Content, InvalidRows};
@@ -24,6 +25,7 @@ use std::{
     sync::Arc,
     time::Duration,
 };
+use stray_denies::DeniedObject;
 
 const QUERY_TIMEOUT: Duration = Duration::from_secs(600);
 /// The most keys that one statement names.
@@ -109,9 +111,13 @@ impl Reader {
         named.retain(|id| !job.parts.contains(&Part::User(id.clone())));
         snapshot.users = self.users(&job.users().collect::<Vec<_>>()).await?;
         snapshot.named_users = self.users(&named.iter().map(String::as_str).collect::<Vec<_>>()).await?.items;
+        let mut denied_objects = Vec::new();
+        for (part, content) in &snapshot.places {
+            denied_objects.push(self.objects_of_stray_denies(part, content).await?);
+        }
         self.commit().await?;
-        for (part, content) in &mut snapshot.places {
-            content.tidy(&self.session.file, part, &self.session.folder);
+        for ((part, content), denied_objects) in snapshot.places.iter_mut().zip(&denied_objects) {
+            content.tidy(&self.session.file, part, &self.session.folder, denied_objects);
         }
         Ok(snapshot)
     }
@@ -143,11 +149,18 @@ impl Reader {
         &mut self,
         references: &BTreeSet<&str>,
     ) -> Result<BTreeMap<String, Part>, Error> {
-        let mut found = BTreeMap::new();
         if references.is_empty() {
-            return Ok(found);
+            return Ok(BTreeMap::new());
         }
         self.begin().await?;
+        let found = self.parts_of(references).await?;
+        self.commit().await?;
+        Ok(found)
+    }
+
+    /// Does the work of `find_objects` in a snapshot that has begun.
+    async fn parts_of(&mut self, references: &BTreeSet<&str>) -> Result<BTreeMap<String, Part>, Error> {
+        let mut found = BTreeMap::new();
         for prepared in &self.queries {
             let Source::Objects(object_type) = &prepared.query.source else { continue };
             let prefix = format!("{object_type}:");
@@ -158,8 +171,38 @@ impl Reader {
             };
             self.session.rows_with_keys(prepared, EXTERNAL_ID, &ids, &mut add).await?;
         }
-        self.commit().await?;
         Ok(found)
+    }
+
+    /// Looks up the objects that the denies of a part name, and that the part lacks.
+    async fn objects_of_stray_denies(
+        &mut self,
+        part: &Part,
+        content: &Content,
+    ) -> Result<BTreeMap<String, DeniedObject>, Error> {
+        let scopes = content.scopes_of_stray_denies(&self.session.file);
+        let parts = self.parts_of(&scopes.iter().map(String::as_str).collect()).await?;
+        let mut objects = BTreeMap::new();
+        for scope in scopes {
+            let object = match (parts.get(&scope), self.session.file.container_id(&scope)) {
+                // The object's row is invalid, or the whole container is gone.
+                (Some(its_part), _) if its_part == part => continue,
+                (_, Some(id)) if part.container() == Some(id) => continue,
+                (Some(_), _) | (_, Some(_)) => DeniedObject::InOtherPart,
+                (None, None) if self.has_column_inherits(&scope) => DeniedObject::CanBePrivate,
+                (None, None) => DeniedObject::CannotBePrivate,
+            };
+            objects.insert(scope, object);
+        }
+        Ok(objects)
+    }
+
+    /// Whether each query for the type of an object has the column `inherits`.
+    fn has_column_inherits(&self, reference: &str) -> bool {
+        let object_type = reference.split(':').next().unwrap_or_default();
+        let source = Source::Objects(object_type.to_owned());
+        let mut queries = self.queries.iter().filter(|it| it.query.source == source);
+        queries.all(|it| it.has_column("inherits"))
     }
 
     /// Returns an item for each of these users. A file without a query for users says nothing about them.

@@ -106,6 +106,10 @@ impl Prepared {
         (!values.is_empty()).then(|| format!("{} WHERE {condition}", self.select_all()))
     }
 
+    pub(super) fn has_column(&self, name: &str) -> bool {
+        self.column(name).is_some()
+    }
+
     fn column(&self, name: &str) -> Option<&Column> {
         self.columns.iter().find(|column| column.name == name)
     }

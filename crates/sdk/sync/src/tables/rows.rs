@@ -23,7 +23,7 @@ pub(super) struct Row {
     /// The user whom the row names.
     pub(super) user: Option<String>,
     pub(super) fault: Option<Fault>,
-    /// Whether the item can be stated. A fault in a name, a truth value or a deny's time leaves the rest usable.
+    /// Whether the item can be stated. A fault in a name, a truth value, or a deny's time or scope leaves it usable.
     pub(super) is_usable: bool,
 }
 
@@ -37,7 +37,7 @@ struct Unreadable {
 enum Substitute {
     LeftOut,
     False,
-    /// Without its start or its end, a deny only lasts longer.
+    /// Without its start or its end, a deny only lasts longer. Without its scope, it is on its container.
     LeftOutOfDeny,
 }
 
@@ -61,6 +61,9 @@ pub(super) fn convert(prepared: &Prepared, file: &Queries, folder: &str, cells: 
     let external_id = owned(EXTERNAL_ID);
     let user = user_in(&terms);
     terms.remove(CONTAINER);
+    if !terms.contains_key("scope") && prepared.has_column("scope") {
+        forget_reach(&mut terms);
+    }
 
     let around = container.as_deref().map_or_else(|| folder.to_owned(), |id| file.container_reference(id));
     let kind = add_defaults(&mut terms, &prepared.query.source, file, &around, folder);
@@ -80,6 +83,13 @@ pub(super) fn convert(prepared: &Prepared, file: &Queries, folder: &str, cells: 
     }
 }
 
+/// Gives a deny the widest reach, before it moves from its object to its container. Its own reach was counted from the
+/// object, and might not include that object any more.
+pub(super) fn forget_reach(terms: &mut Terms) {
+    terms.remove("affects");
+    terms.remove("child_types");
+}
+
 /// Returns `None` where the item gets no such member.
 fn value_of(column: &str, cell: Cell) -> Result<Option<Value>, Unreadable> {
     let unreadable = |rule: &str| Unreadable {
@@ -87,7 +97,7 @@ fn value_of(column: &str, cell: Cell) -> Result<Option<Value>, Unreadable> {
         substitute: match column {
             "name" | "display_name" | "username" | "keep_administrator" => Some(Substitute::LeftOut),
             "active" | "inherits" => Some(Substitute::False),
-            "not_before" | "expires_at" => Some(Substitute::LeftOutOfDeny),
+            "not_before" | "expires_at" | "scope" => Some(Substitute::LeftOutOfDeny),
             _ => None,
         },
     };
