@@ -7,6 +7,7 @@ mod containers;
 mod delegation;
 mod factors;
 mod features;
+mod leavers;
 mod one_time_code;
 mod oversight;
 mod scheduled_backups;
@@ -137,6 +138,22 @@ const POSTGRES_0_5: Fixture = Fixture {
     state_digest: "baa0e37219a08f8cedd0665276275ddbd51dc5f18ee63413e1bf27f10f472510",
 };
 
+/// Written by release 0.6.0, with the data that this release added. Its schema is still 5.
+const SQLITE_0_6: Fixture = Fixture {
+    folder: "sqlite-5-0.6.0",
+    head: 137,
+    head_hash: "ca12652405a093ce78ac1982c3784e17a50467a43da09892bba6c3438a3b78ff",
+    state_digest: "ffd4e8a748b2ed6d87aec3119a3663ace8d52aa65d613a7662450ec942c0892c",
+};
+
+/// Written by the same build as `SQLITE_0_6`, on PostgreSQL.
+const POSTGRES_0_6: Fixture = Fixture {
+    folder: "postgres-5-0.6.0",
+    head: 136,
+    head_hash: "2acd994044128b7e95f6a75363da3183e3dee458f0121656b9bbd66bd1d9802a",
+    state_digest: "6435048a20a73638d4633197b6b7caafa21f110af16ddbb99831ee03e784346d",
+};
+
 impl Fixture {
     fn path(&self, file: &str) -> PathBuf {
         PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("fixtures").join(self.folder).join(file)
@@ -195,7 +212,7 @@ fn check_log_and_state(installation: &Installation, fixture: &Fixture) {
     let doctor = installation.run_ok(&["doctor"]).unwrap();
     // The snapshot of a recent build is used for as long as the code that folds events stays the same.
     let is_recent =
-        [SQLITE_4.folder, SQLITE_5.folder, SQLITE_0_4.folder, SQLITE_0_5.folder].contains(&fixture.folder);
+        [SQLITE_4, SQLITE_5, SQLITE_0_4, SQLITE_0_5, SQLITE_0_6].iter().any(|it| it.folder == fixture.folder);
     assert!(is_recent || doctor.contains("without a snapshot"), "{doctor}");
     assert!(doctor.contains(fixture.state_digest) && !doctor.contains("WRONG"), "{doctor}");
 }
@@ -236,7 +253,9 @@ async fn check_server(installation: &Installation, fixture: &Fixture) {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn data_folder_of_each_earlier_schema_can_be_used() {
-    for fixture in [&SQLITE_1, &SQLITE_2, &SQLITE_3, &SQLITE_4, &SQLITE_5, &SQLITE_0_4, &SQLITE_0_5] {
+    for fixture in
+        [&SQLITE_1, &SQLITE_2, &SQLITE_3, &SQLITE_4, &SQLITE_5, &SQLITE_0_4, &SQLITE_0_5, &SQLITE_0_6]
+    {
         let installation = copy_data_folder(fixture);
 
         check_log_and_state(&installation, fixture);
@@ -251,9 +270,16 @@ async fn data_folder_of_each_earlier_schema_can_be_used() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = "needs PostgreSQL: make test SUITE=databases"]
 async fn each_earlier_schema_can_be_used_on_postgres() {
-    for fixture in
-        [&POSTGRES_1, &POSTGRES_2, &POSTGRES_3, &POSTGRES_4, &POSTGRES_5, &POSTGRES_0_4, &POSTGRES_0_5]
-    {
+    for fixture in [
+        &POSTGRES_1,
+        &POSTGRES_2,
+        &POSTGRES_3,
+        &POSTGRES_4,
+        &POSTGRES_5,
+        &POSTGRES_0_4,
+        &POSTGRES_0_5,
+        &POSTGRES_0_6,
+    ] {
         let installation = restore_dump(fixture);
 
         // The roles are those of this PostgreSQL cluster, so `migrate` has to grant the server its privileges.
