@@ -175,11 +175,11 @@ def compare_accounts(company: Company) -> None:
         compare(company, f"the groups of the accounts at {month_end}", expected, found)
 
 
-def stays_in(users_at: dict[datetime, frozenset[str]]) -> list[Stay]:
-    """Takes the users who had something after each change."""
+def stays_in(users_at: list[tuple[datetime, frozenset[str]]]) -> list[Stay]:
+    """Takes the users who had something after each change, in order. Two changes can have the same time."""
     stays = []
     since: dict[str, datetime] = {}
-    for at, users in sorted(users_at.items()):
+    for at, users in users_at:
         stays += [Stay(user, since.pop(user), at) for user in since.keys() - users]
         since |= dict.fromkeys(users - since.keys(), at)
     return stays + [Stay(user, began, None) for user, began in since.items()]
@@ -198,7 +198,8 @@ def stays_of(company: Company, rows: list[Row]) -> list[Stay]:
 def compare_privileged(company: Company) -> None:
     """Who was privileged, and is the history complete? The verified export must give the same report."""
     start = company.founded_at
-    states = {state.at: state.privileged for state in company.ledger.states if state.at >= start}
+    states = [(start, company.ledger.state_at(start).privileged)]
+    states += [(state.at, state.privileged) for state in company.ledger.states if state.at > start]
     rows = report(company, "who", "privileged", "--from", start.isoformat())
     compare(company, "the report on privileged users", stays_in(states), stays_of(company, rows))
 
@@ -224,19 +225,24 @@ def keep_checkpoint(company: Company) -> None:
 def compare_conflicts(company: Company) -> None:
     """Who had two permissions at once? Neither folder is ever empty, so its documents show all access to it."""
     start = company.founded_at
+    times = company.history.times_of_steps
+    founding = max(step for step, time in enumerate(times) if time <= start)
     for folder in ["folder:handbook", "folder:production"]:
         documents = set(company.model.documents(folder))
         periods = [it for it in company.history.periods() if it.access.document in documents]
-        times = {time for it in periods for time in [it.began, it.ended] if time is not None and time > start}
-        states = {at: users_with(periods, READ, at) & users_with(periods, EDIT, at) for at in [start, *times]}
+        changes = {step for it in periods for step in [it.first_step, it.ending_step] if step and step > founding}
+        states = [
+            (max(times[step], start), users_with(periods, READ, step) & users_with(periods, EDIT, step))
+            for step in [founding, *sorted(changes)]
+        ]
         question = [READ, company.reference(folder), "--with", EDIT, "--contents", "--from", start.isoformat()]
         rows = report(company, "who", *question)
         compare(company, f"the conflicts in {folder}", stays_in(states), stays_of(company, rows))
 
 
-def users_with(periods: list[Period], permission: str, at: datetime) -> frozenset[str]:
+def users_with(periods: list[Period], permission: str, step: int) -> frozenset[str]:
     of_permission = [it for it in periods if it.access.permission == permission]
-    return frozenset(it.access.user for it in of_permission if it.began <= at and (it.ended is None or at < it.ended))
+    return frozenset(it.access.user for it in of_permission if it.includes(step))
 
 
 def compare_requests(company: Company) -> None:
