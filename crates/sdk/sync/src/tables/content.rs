@@ -1,6 +1,6 @@
 //! What the tables have for one part, in the order in which it can be created.
 
-use super::{rows::Row, stray_denies::DeniedObject};
+use super::rows::Row;
 use crate::{
     file::Queries,
     item::{Item, Kind, text},
@@ -38,6 +38,17 @@ impl InvalidRows {
         self.lacks_row |= other.lacks_row;
         self.lacks_deny |= other.lacks_deny;
     }
+}
+
+/// What the tables say about an object that a deny names and that the deny's part lacks.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum DeniedObject {
+    /// The object is a container, or its row has another `container`.
+    InOtherPart,
+    /// The object has no row, and the queries of its type have the column `inherits`.
+    CanBePrivate,
+    /// The object has no row. If it became private, a later row could not make it inherit again.
+    CannotBePrivate,
 }
 
 #[derive(Debug, Default)]

@@ -18,6 +18,7 @@ use crate::{
     item::{Item, Source},
     part::{Job, Part},
 };
+use content::DeniedObject;
 use prepared::{EXTERNAL_ID, Prepared};
 use rows::Row;
 use std::{
@@ -25,7 +26,6 @@ use std::{
     sync::Arc,
     time::Duration,
 };
-use stray_denies::DeniedObject;
 
 const QUERY_TIMEOUT: Duration = Duration::from_secs(600);
 /// The most keys that one statement names.

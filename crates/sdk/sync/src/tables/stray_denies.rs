@@ -2,7 +2,7 @@
 //! by its parent. Charter would then refuse the deny, and the parent's grants would give access.
 
 use super::{
-    content::{Content, is_object},
+    content::{Content, DeniedObject, is_object},
     contradictions::has_query,
     rows::{INVALID_ROW, forget_reach},
 };
@@ -12,17 +12,6 @@ use crate::{
 };
 use serde_json::json;
 use std::collections::{BTreeMap, BTreeSet};
-
-/// What the tables say about the object of a stray deny.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum DeniedObject {
-    /// The object is a container, or its row has another `container`.
-    InOtherPart,
-    /// The object has no row, and the queries of its type have the column `inherits`.
-    CanBePrivate,
-    /// The object has no row. If it became private, a later row could not make it inherit again.
-    CannotBePrivate,
-}
 
 impl Content {
     /// Returns the scopes of the denies that name an object which should have a row in this part, and has none.
