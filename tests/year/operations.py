@@ -38,9 +38,20 @@ def start_servers(stack: ExitStack, folder: Path, program: str) -> list[Server]:
 def upgrade_first_server(company: Company) -> None:
     """The jobs after this job reach both releases. A restore will begin with the backup of the old release."""
     first = company.servers[0]
+    wait_for_scheduled_backup(company)
     first.run(company.programs.old, "backup")
     first.run(company.programs.new, "system", "migrate")
     replace_program(company, first)
+
+
+def wait_for_scheduled_backup(company: Company) -> None:
+    """The schedule takes the day's backup some seconds after the setup. Meanwhile, a further backup is refused."""
+
+    def has_ended() -> bool:
+        operations = company.administer("GET operations")["items"]
+        return any(operation["kind"] == "backup" and operation["state"] == "done" for operation in operations)
+
+    wait_until("the first scheduled backup has ended", has_ended)
 
 
 def upgrade_second_server(company: Company) -> None:
