@@ -106,6 +106,47 @@ async fn deny_with_wrong_container_is_reported_and_moves_no_object() {
     assert!(tracker.can(2, 77).await && !tracker.can(1, 77).await);
 }
 
+/// The project 1 moves to the team 2, whose reader is the user 2. The row of the deny keeps its earlier container.
+async fn deny_stays_while_its_row_has_the_wrong_container(kind: Kind) {
+    let mut tracker = loaded(kind).await;
+    let deny = format!("'user:2' AS subject, '{READ}' AS permissions, 'task:' || 11 AS scope");
+    tracker.set_file(&with_deny(&deny));
+    tracker.sync();
+    tracker.database.run("UPDATE projects SET team_id = 2 WHERE id = 1").await;
+    tracker.sync_with_exit(1);
+
+    // No team has the id 9, so no comparison of a container reads the row.
+    for container in ["1", "9", "NULL"] {
+        tracker.set_file(&with_deny(&deny).replace("1 AS container", &format!("{container} AS container")));
+        assert!(tracker.sync_with_exit(1).contains("so no deny on the object is removed"), "{container}");
+        assert!(!tracker.can(2, 11).await, "{container}");
+    }
+
+    tracker.set_file(&with_deny(&deny).replace("1 AS container", "2 AS container"));
+    tracker.sync();
+    assert!(!tracker.can(2, 11).await);
+    tracker.set_file(FILE);
+    tracker.sync();
+    assert!(tracker.can(2, 11).await);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn deny_stays_while_its_row_in_sqlite_has_the_wrong_container() {
+    deny_stays_while_its_row_has_the_wrong_container(Kind::Sqlite).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs PostgreSQL: make test SUITE=databases"]
+async fn deny_stays_while_its_row_in_postgres_has_the_wrong_container() {
+    deny_stays_while_its_row_has_the_wrong_container(Kind::Postgres).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs MySQL: make test SUITE=databases"]
+async fn deny_stays_while_its_row_in_mysql_has_the_wrong_container() {
+    deny_stays_while_its_row_has_the_wrong_container(Kind::MySql).await;
+}
+
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn denied_user_does_not_become_the_owner() {
     let mut tracker = loaded(Kind::Sqlite).await;

@@ -10,7 +10,7 @@ use crate::{
     error::Error,
     item::{Item, Kind, Source, terms_of},
     part::{Job, Part},
-    tables::{Reader, Snapshot},
+    tables::{INVALID_ROW, Reader, Snapshot},
 };
 use futures_util::future::try_join_all;
 use serde_json::json;
@@ -79,6 +79,7 @@ impl<'a> Round<'a> {
             (Kind::Deny, true) => !found.invalid.lacks_deny,
             _ => true,
         });
+        keep_misplaced_denies(reader, found).await?;
         if self.context.lock.is_some() {
             findings.has_postponed |= postpone_lifts(&mut found.differing);
         }
@@ -187,6 +188,19 @@ impl<'a> Round<'a> {
         }
         Ok(())
     }
+}
+
+/// Removes no deny from an object that a deny's row in another container names, and reports that row.
+async fn keep_misplaced_denies(reader: &mut Reader, found: &mut Found) -> Result<(), Error> {
+    let is_lift = |item: &Item| item.kind == Kind::Deny && item.is_removal;
+    let lifts = found.differing.iter().map(|it| &it.item).filter(|item| is_lift(item));
+    let scopes: BTreeSet<&str> = lifts.filter_map(|lift| lift.place.as_deref()).collect();
+    let misplaced = reader.find_misplaced_denies(&scopes).await?;
+    let kept_scopes: BTreeSet<Option<&str>> = misplaced.iter().map(|deny| deny.place.as_deref()).collect();
+    found.differing.retain(|it| !(is_lift(&it.item) && kept_scopes.contains(&it.item.place.as_deref())));
+    let detail = "the row of this object has another `container`, so no deny on the object is removed";
+    found.invalid.faults.extend(misplaced.iter().map(|deny| deny.fault(INVALID_ROW, detail)));
+    Ok(())
 }
 
 /// An inactive user who gains something joins the job. Otherwise another job could activate the user first, on a later

@@ -3,6 +3,7 @@
 
 mod content;
 mod contradictions;
+mod misplaced_denies;
 mod prepared;
 mod rows;
 mod stray_denies;
@@ -19,7 +20,7 @@ use crate::{
     part::{Job, Part},
 };
 use content::DeniedObject;
-use prepared::{EXTERNAL_ID, Prepared};
+use prepared::{EXTERNAL_ID, Prepared, SCOPE};
 use rows::Row;
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -273,8 +274,12 @@ impl Session {
             let Some(sql) = prepared.select_by_keys(column, keys) else { continue };
             let wanted: BTreeSet<&str> = keys.iter().copied().collect();
             let mut if_wanted = |row: Row| {
-                let key = if column == EXTERNAL_ID { &row.external_id } else { &row.container };
-                if key.as_deref().is_some_and(|key| wanted.contains(key)) {
+                let key = match column {
+                    EXTERNAL_ID => row.external_id.as_deref(),
+                    SCOPE => row.item.place.as_deref(),
+                    _ => row.container.as_deref(),
+                };
+                if key.is_some_and(|key| wanted.contains(key)) {
                     each(row);
                 }
             };

@@ -8,7 +8,9 @@ use crate::{
 };
 
 pub(super) const CONTAINER: &str = "container";
+pub(super) const EFFECT: &str = "effect";
 pub(super) const EXTERNAL_ID: &str = "external_id";
+pub(super) const SCOPE: &str = "scope";
 
 pub(super) struct Prepared {
     pub(super) query: Query,
