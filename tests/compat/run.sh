@@ -36,7 +36,7 @@ choose() {
       tests='binary_id(charter-cli::cli) & test(/^(compat::(output|features|deploys|oversight)|follow)::/)'
       tests+=$tests_of_companions
       ;;
-    c6ca00b | 50fa33d3)
+    c6ca00b | 50fa33d3 | 2c177776)
       programs=(charter charter-{agent,actors} charter-module-{acl,minetest} charter-runtime-{acl,actors,minetest})
       tests='binary_id(charter-cli::cli) & test(/^(compat::(output|features|deploys|oversight|delegation)|follow)::/)'
       tests+=$tests_of_companions
@@ -69,7 +69,12 @@ build_if_missing() {
 
 # Copies the lists of what a release offered by itself. Today's lists also have what later releases added.
 copy_lists() { # commit, folder
-  local lists=50fa33d3:tests/compat/${1/50fa33d3/9ddbd2c}
+  local lists=$1:tests/compat/offered
+  # Up to 0.5.0, each release had its own folder of lists.
+  case $1 in
+    90bed61 | 7371cec | 5e98c12 | c6ca00b) lists=50fa33d3:tests/compat/$1 ;;
+    50fa33d3) lists=50fa33d3:tests/compat/9ddbd2c ;;
+  esac
   mkdir "$2"
   git archive "$lists" | tar -x -C "$2"
 }
@@ -96,7 +101,7 @@ if [ "${1:-}" = --build ]; then
   build_if_missing "$2" "$PWD/target/earlier/$2"
   exit
 fi
-[ $# -gt 0 ] || set -- 90bed61 7371cec 5e98c12 c6ca00b 50fa33d3
+[ $# -gt 0 ] || set -- 90bed61 7371cec 5e98c12 c6ca00b 50fa33d3 2c177776
 for commit in "$@"; do
   choose "$commit"
   build_if_missing "$commit" "$PWD/target/earlier/$commit"

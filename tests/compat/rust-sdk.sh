@@ -10,7 +10,7 @@ cd "$(dirname "$0")/../.."
 tests=crates/sdk/client/tests/earlier
 trap 'rm -rf "$tests"' EXIT
 
-for release in 5e98c12 c6ca00b 50fa33d3; do
+for release in 5e98c12 c6ca00b 50fa33d3 2c177776; do
   git cat-file -e "$release^{commit}" || { echo "This clone lacks $release: run 'git fetch --unshallow'" >&2; exit 1; }
   echo "The Rust tests of $release, with today's SDK:"
   left_out=()

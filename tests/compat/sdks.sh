@@ -14,8 +14,8 @@ source tests/tools/environment.sh
 CHARTER_PROGRAM=$(realpath "${CHARTER_PROGRAM:-target/debug/charter}")
 export CHARTER_PROGRAM
 
-# These are the releases 0.3.0, 0.4.0 and 0.5.0.
-all_releases=(5e98c12 c6ca00b 50fa33d3)
+# These are the releases 0.3.0 to 0.6.0.
+all_releases=(5e98c12 c6ca00b 50fa33d3 2c177776)
 releases=("$@")
 [ $# != 0 ] || releases=("${all_releases[@]}")
 
