@@ -139,7 +139,7 @@ async fn failover_that_loses_events_is_named_and_a_restart_recovers() {
 
     assert_eq!(admin.post("/api/v1/groups", &json!({"slug": "next"})).await.unwrap().status, 503);
     server.wait_for_readiness(false, 30).await.unwrap();
-    assert!(server.output().contains("failover to an asynchronous standby"), "{}", server.output());
+    server.wait_for_output("failover to an asynchronous standby").await.unwrap();
     server.stop().unwrap();
     let shown = installation.run(&["accept-loss", "-o", "json"]).unwrap();
     let shown: serde_json::Value = serde_json::from_slice(&shown.stdout).unwrap();

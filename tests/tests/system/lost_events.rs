@@ -167,7 +167,7 @@ async fn log_that_lost_its_end_waits_for_the_operator(installation: Installation
     for path in ["/api/v1/check", "/api/v1/groups"] {
         assert_eq!(admin.post(path, &json!({"slug": "refused"})).await.unwrap().code(), "events_lost");
     }
-    assert!(server.output().contains(&events), "{}", server.output());
+    server.wait_for_output(&events).await.unwrap();
     stream.delete().await.unwrap();
     let fewer = format!("{last}-{last}");
     assert_fails(&installation.run(&["accept-loss", &fewer]).unwrap(), 5, "nothing was accepted");
@@ -258,7 +258,8 @@ async fn no_new_log_is_created_beside_the_files_of_another() {
     let server = Server::start_unready(&installation).await.unwrap();
 
     wait_for_reason(&server, "events_lost").await;
-    assert!(server.setup_code.is_none() && server.output().contains(&events), "{}", server.output());
+    let output = server.wait_for_output(&events).await.unwrap();
+    assert!(server.setup_code.is_none(), "{output}");
     server.stop().unwrap();
     assert_eq!(fs::metadata(data.join("charter.db")).unwrap().len(), 0);
     // A restore is an agreement, and keeps the evidence too.

@@ -27,6 +27,6 @@ async fn limit_ends_new_tokens_and_warns_of_earlier_ones() {
         .await
         .unwrap();
     assert_eq!(status(earlier.text("secret").unwrap()).await, 200);
-    assert!(server.output().contains("Their users (1 of 1)"), "{}", server.output());
+    server.wait_for_output("Their users (1 of 1)").await.unwrap();
     server.stop().unwrap();
 }
