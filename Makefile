@@ -312,7 +312,7 @@ snippets:
 # the commits of the releases whose SDKs and tests run; all when it is empty
 SDK_COMMITS ?=
 sdk-compat:
-	$(BUILT)/debug/charter-services --without-nats run -- tests/compat/sdks.sh $(SDK_COMMITS)
+	$(SDK_DATABASES) tests/compat/sdks.sh $(SDK_COMMITS)
 
 sdk-compat-rust:
 	tests/compat/rust-sdk.sh $(FLAGS) $(TESTED)
