@@ -112,13 +112,17 @@ impl World {
         self.about_user(&[Active, Invited], "POST /users/<user>/copy-access", body, sentence)
     }
 
+    /// The history only counts the changes of a handover that has several events.
     pub(super) fn hand_over(&mut self) -> Option<Sent> {
-        let body = json!({"email": format!("{}@example.org", self.log.len())});
+        let mut body = json!({"email": format!("{}@example.org", self.log.len())});
+        if self.gives_credentials() {
+            body["password"] = json!(PASSWORD);
+        }
         self.about_user(
             &[Active],
             "POST /users/<user>/handover",
             body,
-            "<by> handed over the account of <user>",
+            "<by> handed over the account of <user> OR <by> made * changes",
         )
     }
 
@@ -218,14 +222,20 @@ impl World {
         self.facts.model.users.iter().find(|user| !user.is_person).map(|user| user.id)
     }
 
+    /// A token can't issue another token, so the first administrator signs in.
+    fn with_session(&self, sent: Sent) -> Sent {
+        if self.gives_credentials() {
+            Sent { caller: Some(self.staff[0]), signs_in: true, ..sent }
+        } else {
+            sent
+        }
+    }
+
     pub(super) fn issue_token(&mut self) -> Option<Sent> {
         let body = json!({"name": format!("token {}", self.log.len())});
-        Some(self.about(
-            self.any_service()?,
-            "POST /users/<user>/tokens",
-            body,
-            "<by> issued a token for <user>",
-        ))
+        let service = self.any_service()?;
+        let sent = self.about(service, "POST /users/<user>/tokens", body, "<by> issued a token for <user>");
+        Some(self.with_session(sent))
     }
 
     pub(super) fn revoke_token(&mut self) -> Option<Sent> {
@@ -239,7 +249,7 @@ impl World {
         let catalog = json!({"permissions": [{"key": "shop.order.read", "description": "Read"}]});
         let body = json!({"name": "shop", "folder": "shop", "catalog": catalog});
         let sent = self.request("POST", "/integrations".to_owned(), body, "<by>*created*shop*".to_owned());
-        Some(Sent { username: "shop".to_owned(), ..sent })
+        Some(self.with_session(Sent { username: "shop".to_owned(), ..sent }))
     }
 
     pub(super) fn change_integration(&mut self) -> Option<Sent> {

@@ -6,7 +6,7 @@ use super::{
     facts::{Author, Facts, KEYS, Status},
     planted,
 };
-use crate::support::{Api, Reply};
+use crate::support::{Api, PASSWORD, Reply};
 use charter_control::{Clock, Config};
 use charter_events::{Actor, Event, Offset, Timestamp, UserId};
 use charter_testkit::Rng;
@@ -44,6 +44,8 @@ pub(super) struct Sent {
     pub(super) if_refused: Option<String>,
     /// The username that the request gives to a user.
     pub(super) username: String,
+    /// Whether the caller signs in for the request. Otherwise the staff use their tokens.
+    pub(super) signs_in: bool,
 }
 
 /// One command of the log.
@@ -167,6 +169,7 @@ impl World {
         let Some(sent) = deed.request(self) else { return false };
         self.clock.0.fetch_add(1, Ordering::SeqCst);
         let token = match sent.caller {
+            Some(caller) if sent.signs_in => Some(self.new_session_of(caller).await),
             Some(caller) => Some(self.token_of(caller).await),
             None => None,
         };
@@ -212,6 +215,19 @@ impl World {
             None => call,
         };
         if body.is_null() { call.send().await } else { call.json(body).send().await }
+    }
+
+    /// In every fourth world, the requests that give a credential have the session or the password that they need. In
+    /// the other worlds they are refused, which keeps the histories that the tests of single seeds depend on.
+    pub(super) const fn gives_credentials(&self) -> bool {
+        self.seed % 4 == 1
+    }
+
+    async fn new_session_of(&mut self, user: UserId) -> String {
+        let body = json!({"username": self.facts.name(user), "password": PASSWORD});
+        let session = self.api.call("POST", "/session").json(&body).send().await.ok(201);
+        self.read_log("").await;
+        session.body["secret"].as_str().unwrap().to_owned()
     }
 
     /// Many deeds end a user's sessions, so a secret is tried before its use.
