@@ -27,7 +27,7 @@ async function clicksOf(user: User, job: () => Promise<void>): Promise<number> {
 /** Types into the picker that has the focus, and clicks an option. */
 async function pickInFocus(user: User, name: string) {
   await expect(user.page.locator("input:focus")).toBeVisible();
-  await user.page.keyboard.insertText(name);
+  await user.typeInFocus(name);
   const listed = user.page.locator("[role=listbox][aria-busy=false]");
   await listed.getByRole("option", { name, exact: true }).first().click({ scroll: "none" });
 }
@@ -43,7 +43,7 @@ async function beginAdding(user: User, person: string) {
   await user.go("People");
   await user.press("Add people");
   await expect(user.page.locator("textarea:focus")).toBeVisible();
-  await user.page.keyboard.insertText(person);
+  await user.typeInFocus(person);
 }
 
 test("an administrator adds, helps and removes people", async ({ site, company: ada }) => {
@@ -115,7 +115,7 @@ test("the help desk explains a refusal, and makes a reset link", async ({ useCom
     const clicks = await clicksOf(eleni, async () => {
       await eleni.follow("Find or ask", eleni.page);
       await expect(eleni.page.locator("input:focus")).toBeVisible();
-      await eleni.page.keyboard.insertText("can Carl Jensen stop Выживание");
+      await eleni.typeInFocus("can Carl Jensen stop Выживание");
       await eleni.follow(/^Carl Jensen: “Stop a server”/);
     });
     expect(clicks).toBe(2);

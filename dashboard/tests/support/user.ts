@@ -153,10 +153,16 @@ export class User {
     const field = this.field(label, within);
     await (this.input === "mouse" ? field.click() : this.tabTo(field));
     await this.page.keyboard.press("ControlOrMeta+a");
-    if (!text) await this.page.keyboard.press("Delete");
-    // In Firefox, the insertion is only imitated, and React does not notice it.
-    else if (this.page.context().browser()?.browserType().name() === "firefox") await this.page.keyboard.type(text);
-    else await this.page.keyboard.insertText(text);
+    await (text ? this.typeInFocus(text) : this.page.keyboard.press("Delete"));
+  }
+
+  /** Types into the field that has the focus. */
+  async typeInFocus(text: string) {
+    if (this.page.context().browser()?.browserType().name() !== "firefox") return this.page.keyboard.insertText(text);
+    // In Firefox, Playwright only imitates an insertion, and React does not notice it. Playwright has keys only for
+    // ASCII, so the browser's own editor inserts other texts.
+    if (/^[ -~\n]*$/.test(text)) return this.page.keyboard.type(text);
+    await this.page.evaluate(`document.execCommand("insertText", false, ${JSON.stringify(text)})`);
   }
 
   /** Enters a time as `2031-05-17T09:30`, which has to be before noon. */
