@@ -1,7 +1,7 @@
 # The images of `make images`, for those who build with a container engine. See docs/operate/helm.md.
 #
-#   docker build --target charter --tag REGISTRY/charter:0.6.0 .
-#   docker build --target charter-kubernetes --tag REGISTRY/charter-kubernetes:0.6.0 .
+#   docker build --target charter --tag REGISTRY/charter:0.7.0 .
+#   docker build --target charter-kubernetes --tag REGISTRY/charter-kubernetes:0.7.0 .
 
 FROM rust:1.95-bookworm AS build
 RUN apt-get update && apt-get install --yes --no-install-recommends python3-pip

@@ -68,7 +68,7 @@ driver)
   ;;
 package)
   mkdir -p "${2:?needs a folder}"
-  archive=$(realpath "$2")/charter-go-0.6.0.tar.gz
+  archive=$(realpath "$2")/charter-go-0.7.0.tar.gz
   cd "$sdk"
   tar --create --gzip --file "$archive" --owner 0 --group 0 --transform 's,^\(\./\)\?,charter-go/,' \
     go.mod README.md ./*.go chartertest/*.go --directory "$checkout" LICENSE

@@ -21,7 +21,7 @@ const packages = await mkdtemp(join(tmpdir(), "charter-sdk-"));
 after(() => rm(packages, { recursive: true }));
 await promisify(execFile)(join(SDK_FOLDER, "check.sh"), ["package", packages]);
 
-const INSTALL = `npm install --offline --no-audit --no-fund --cache cache "${packages}/charter-sdk-0.6.0.tgz"`;
+const INSTALL = `npm install --offline --no-audit --no-fund --cache cache "${packages}/charter-sdk-0.7.0.tgz"`;
 const COMPILE = `"${SDK_FOLDER}/node_modules/.bin/tsc" --strict --skipLibCheck --lib es2022 --target es2022 --types node`;
 // Like Jest and earlier versions of Node.js, this can't `require` an ES module.
 const NODE_FOR_COMMONJS = "node --no-experimental-require-module";

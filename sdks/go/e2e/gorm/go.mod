@@ -3,7 +3,7 @@ module charter.example/charter/e2e/gorm
 go 1.25.0
 
 require (
-	charter.example/charter v0.6.0
+	charter.example/charter v0.7.0
 	gorm.io/driver/mysql v1.5.7
 	gorm.io/driver/postgres v1.6.3
 	gorm.io/gorm v1.31.2
