@@ -29,8 +29,6 @@ SEED ?= 1
 FAULTS ?=
 # how long `make soak` loads each store
 MINUTES ?= 60
-# the commits of the releases that `make compat` runs; all when it is empty
-COMMITS ?=
 # the steps that `make release-check` runs, as patterns; all that remain when it is empty
 STEPS ?=
 # sizes `make bench` measures
@@ -309,10 +307,9 @@ sdk-versions:
 snippets:
 	tests/snippets.sh
 
-# the commits of the releases whose SDKs and tests run; all when it is empty
-SDK_COMMITS ?=
 sdk-compat:
-	$(SDK_DATABASES) tests/compat/sdks.sh $(SDK_COMMITS)
+	$(SDK_DATABASES) tests/compat/sdks.sh --sdks previous --parts '*-cases'
+	$(SDK_DATABASES) tests/compat/sdks.sh --sdks current
 
 sdk-compat-rust:
 	tests/compat/rust-sdk.sh $(FLAGS) $(TESTED)
@@ -333,20 +330,21 @@ keycloak: programs ## sign in at a real Keycloak; TESTS="-k sign_out" selects so
 	CHARTER_TEST_BINARY=$(abspath $(BUILT))/debug/charter \
 	  python-for-charts -B -m pytest --quiet --tb=short -p no:cacheprovider tests/keycloak $(TESTS)
 
-compat: $(if $(CHARTER_TEST_RECORDS),,setup) build ## run the programs of earlier releases against this server
-	tests/compat/run.sh $(COMMITS)
+OLD_PROGRAM ?= target/earlier/$(file <tests/compat/previous-release)/charter
+target/earlier/%/charter:
+	tests/compat/build.sh charter
 
-# the program of release 0.5.0
-OLD_PROGRAM ?= target/earlier/50fa33d3/charter
-target/earlier/50fa33d3/charter:
-	tests/compat/run.sh --build 50fa33d3
+# Clients are upgraded before the servers, so the current SDKs also have to work with the previous server.
+compat: $(if $(CHARTER_TEST_RECORDS),,setup) build ## run the programs of the previous release with those of this build
+	tests/compat/run.sh
+	CHARTER_PROGRAM=$(OLD_PROGRAM) tests/compat/sdks.sh --sdks current --parts '*-cases'
 
 rolling-upgrade: programs $(OLD_PROGRAM)
 	$(BUILT)/debug/charter-services run -- \
 	  tests/compat/rolling-upgrade.sh $(OLD_PROGRAM) $(BUILT)/debug/charter
 
 YEAR = $(BUILT)/debug/charter-services run -- tests/year/run.sh $(BUILT)/debug/charter
-year: programs $(OLD_PROGRAM) ## play a company's year, from release 0.5.0 on, beside a naive model: SEED=7
+year: programs $(OLD_PROGRAM) ## play a company's year, from the previous release on, beside a naive model: SEED=7
 	$(SETUP) python postgres nats api-clients
 	$(YEAR) --old $(OLD_PROGRAM) --seed $(SEED)
 
@@ -393,13 +391,14 @@ target/guests/room.wasm: $(ROOM)/room.py $(ROOM)/ruff.toml crates/deploys/actors
 
 lint: need-cargo lint-rust doc-tests ## check the format, run clippy, and run the examples in comments
 
-check: need-cargo lint-rust ## without running tests: format, clippy, layers, tidiness, generated files
+check: need-cargo lint-rust ## without running tests: format, clippy, layers, tidiness, generated files, breaks
 	$(CARGO) xtask layers
 	$(CARGO) xtask tidy
 	$(CARGO) xtask schemas --check
 	$(CARGO) xtask openapi --check
 	$(CARGO) xtask asyncapi --check
 	$(CARGO) xtask manual --check
+	$(CARGO) xtask compat
 
 lint-rust:
 	$(CARGO) fmt --all --check

@@ -2,7 +2,7 @@
 # Checks the Go SDK. Its tests need a PostgreSQL in CHARTER_TEST_POSTGRES_URL, and the servers of
 # tests/tools/with-mysql.sh.
 # SDK_TOOLCHAIN names the folder of another Go to run them with.
-# Usage: check.sh lint | compat | test [options of go test] | gorm | driver | package FOLDER
+# Usage: check.sh lint | test [options of go test] | gorm | driver | package FOLDER
 set -euo pipefail
 sdk=$(cd "$(dirname "$0")" && pwd)
 checkout=${sdk%/sdks/go}
@@ -35,21 +35,12 @@ replace github.com/mattn/go-sqlite3 => "$GO_DRIVERS/github.com/mattn/go-sqlite3"
 END
 }
 
-compare_with_earlier_releases() {
-  go run ./internal/publicitems . chartertest | "$checkout/tests/compat/compare.sh" sdk-go.txt
-}
-
 case ${1:-} in
 lint)
   use_go
   use_drivers lint
   gofmt -s -d . | diff /dev/null -
   go vet ./... ./e2e/...
-  compare_with_earlier_releases
-  ;;
-compat)
-  use_go
-  compare_with_earlier_releases
   ;;
 test)
   use_go

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Checks the Python SDK, with the runner of the cases and the examples.
 # Its tests need a PostgreSQL in CHARTER_TEST_POSTGRES_URL, and the servers of tests/tools/with-mysql.sh.
-# Usage: check.sh lint | compat | test|plans [options of pytest] | driver [--async] | package FOLDER
+# Usage: check.sh lint | test|plans [options of pytest] | driver [--async] | package FOLDER
 set -euo pipefail
 sdk=$(cd "$(dirname "$0")" && pwd)
 checkout=${sdk%/sdks/python}
@@ -17,9 +17,6 @@ check_types() { # folders and files
   MYPYPATH=$sdk/src python-with-componentize -m mypy --strict --no-error-summary --cache-dir target/mypy-sdk \
     --python-executable "$checkout/target/tools/bin/python-with-frameworks" "$@"
 }
-compare_with_earlier_releases() {
-  python_with_sdk "$sdk/tests/public_items.py" | "$checkout/tests/compat/compare.sh" sdk-python.txt
-}
 
 case ${1:-} in
 lint)
@@ -27,13 +24,11 @@ lint)
   sources=(sdks/python sdks/cases examples/{customers,django,documents} crates/cli/deploy tests/compat/sdk_tests)
   ruff format --quiet --no-cache --config sdks/ruff.toml --diff "${sources[@]}"
   ruff check --quiet --no-cache --config sdks/ruff.toml "${sources[@]}"
-  check_types --exclude '/test_' sdks/python/{src,tests/{driver,public_items,random_application,typed_keys}.py} \
+  check_types --exclude '/test_' sdks/python/{src,tests/{driver,random_application,typed_keys}.py} \
     sdks/cases examples/{customers,documents} crates/cli/deploy
   check_types examples/django
   check_types tests/compat/sdk_tests
-  compare_with_earlier_releases
   ;;
-compat) compare_with_earlier_releases ;;
 test)
   cd "$sdk"
   python_with_sdk -m pytest --quiet -p no:cacheprovider -p charter_sdk.pytest_plugin \

@@ -2,7 +2,7 @@
 # Checks the TypeScript SDK. Its tests need a PostgreSQL in CHARTER_TEST_POSTGRES_URL, and the servers of
 # tests/tools/with-mysql.sh.
 # SDK_TOOLCHAIN names the folder of another Node.js to run them with.
-# Usage: check.sh lint | compat | test | driver | package FOLDER
+# Usage: check.sh lint | test | driver | package FOLDER
 set -euo pipefail
 sdk=$(cd "$(dirname "$0")" && pwd)
 checkout=${sdk%/sdks/typescript}
@@ -15,11 +15,6 @@ run_tests() {
   local source tests=()
   for source in tests/*.test.ts; do tests+=("build/${source%.ts}.js"); done
   node --test --test-reporter=spec "${tests[@]}"
-}
-
-compare_with_earlier_releases() {
-  tsc
-  node build/tests/public-items.js | "$checkout/tests/compat/compare.sh" sdk-typescript.txt
 }
 
 package() { # folder
@@ -42,9 +37,7 @@ lint)
   prettier --check --log-level warn .
   tsc --noEmit --incremental false
   eslint --max-warnings 0 .
-  compare_with_earlier_releases
   ;;
-compat) compare_with_earlier_releases ;;
 test)
   tsc
   run_tests

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Upgrades two servers of release 0.5.0 under load, one at a time, and then restores a backup of that release.
+# Upgrades two servers of the previous release under load, one at a time, and then restores a backup of that release.
 # No check may be answered wrongly, no acknowledged command may be lost, and no ready server may refuse a list.
 # It needs `psql`, and a Python with httpx: `python-with-clients` from `make setup`, or CHARTER_TEST_PYTHON.
 # Usage: charter-services run -- tests/compat/rolling-upgrade.sh OLD_PROGRAM NEW_PROGRAM
@@ -12,12 +12,10 @@ old=$(realpath "$1")
 new=$(realpath "$2")
 cd "$(dirname "$0")/../.."
 export PATH=$PWD/target/tools/bin:$PATH
-release=50fa33d3
 
-git cat-file -e "$release^{commit}" || { echo "This clone lacks $release: run 'git fetch --unshallow'" >&2; exit 1; }
 scratch=$(mktemp -d)
-# Python looks beside a script first, so this copy of the check imports the old SDK whatever else is installed.
-git archive "$release" sdks/python/src | tar -x --strip-components 3 -C "$scratch"
+# Python looks beside a script first, so this copy of the check imports this SDK whatever else is installed.
+cp -r sdks/python/src/charter_sdk "$scratch"
 cp tests/fleet/*.py tests/compat/rolling_upgrade/{*.py,catalog.yaml} "$scratch"
 
 # The check takes this shell's place, so that signals reach it. It removes the folder if it passes.

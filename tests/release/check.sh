@@ -22,8 +22,7 @@ list_steps() {
     /^kind = "long"/ { is_long[count] = 1 }
     END { for (number = 1; number <= count; number++) if (!is_long[number]) print names[number] }
   ' tests/suites.toml | sed 's/.*/suite-& test SUITE=& CHARTER_TEST_FULL=1/'
-  sed -n 's/^variables = { COMMITS = "\(.*\)" }$/compat-\1 compat COMMITS=\1/p' tests/suites.toml
-  for name in firefox oldest-rust generated-clients rolling-upgrade; do echo "$name $name"; done
+  for name in compat firefox oldest-rust generated-clients rolling-upgrade; do echo "$name $name"; done
   for seed in $(seq $YEAR_SEEDS); do echo "year-$seed year SEED=$seed"; done
   for seed in $(seq $FAULT_PORTIONS); do
     for store in sqlite postgres; do

@@ -9,7 +9,7 @@ mkdir "$scratch/repository"
 cd "$scratch/repository"
 export GIT_CONFIG_GLOBAL=/dev/null GIT_CONFIG_NOSYSTEM=1
 # `make test SUITE=release-steps` exports its variable, which the Makefile below would note with every call.
-unset SUITE COMMITS TARGET
+unset SUITE TARGET
 
 commit() {
   git add --all
@@ -44,19 +44,19 @@ for file in tests/release/check.sh tests/suites.toml crates/dev/fuzz/src/lib.rs;
 done
 echo /target >.gitignore
 # shellcheck disable=SC2016 # these are variables of make
-printf '%%:\n\t@echo $@ $(SUITE) $(COMMITS) $(TARGET) $(FAULTS) >>../calls; [ ! -f ../$@ ] || . ../$@\n' >Makefile
+printf '%%:\n\t@echo $@ $(SUITE) $(TARGET) $(FAULTS) >>../calls; [ ! -f ../$@ ] || . ../$@\n' >Makefile
 commit
 first=$(git rev-parse --short=8 HEAD)
 
 # An interrupted step runs again, and the steps before it don't.
 during_firefox 'kill -TERM 0'
-check 130 suite-basic 'compat-c6*' firefox fuzz-acl
-called 'test basic,compat c6ca00b,firefox'
+check 130 suite-basic 'comp*' firefox fuzz-acl
+called 'test basic,compat,firefox'
 says '^remains  firefox$'
 
 # A failure does not stop the later steps.
 during_firefox 'exit 1'
-check 1 suite-basic 'compat-c6*' firefox fuzz-acl
+check 1 suite-basic 'comp*' firefox fuzz-acl
 called 'firefox,fuzz acl'
 says '^FAILED   firefox'
 

@@ -208,7 +208,7 @@ impl Installation {
 }
 
 /// The path of a program that works with a server, such as `charter-agent`. It is that of this build, unless
-/// `make compat` names the folder of an earlier one in `CHARTER_EARLIER`.
+/// `make compat` names the folder of the previous release's programs in `CHARTER_EARLIER`.
 ///
 /// # Errors
 /// Fails if it is not there.
@@ -222,11 +222,6 @@ pub fn companion(name: &str) -> anyhow::Result<PathBuf> {
     };
     ensure!(path.exists(), "`{}` is not built: run this test's suite once", path.display());
     Ok(path)
-}
-
-/// Whether `make compat` runs the programs of release 0.2.0 beside the server. Their folder is named after its commit.
-pub fn companions_are_of_0_2() -> bool {
-    std::env::var_os("CHARTER_EARLIER").is_some_and(|folder| Path::new(&folder).ends_with("7371cec"))
 }
 
 /// The path of the `charter` binary of this build.

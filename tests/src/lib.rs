@@ -22,7 +22,7 @@ pub use access_index::{AccessIndex, RowIds};
 pub use caller::{Caller, Response};
 pub use clock::SettableClock;
 pub use fleet::Fleet;
-pub use installation::{DatabaseKind, Installation, binary, companion, companions_are_of_0_2};
+pub use installation::{DatabaseKind, Installation, binary, companion};
 pub use link::start_link;
 pub use load::{Load, LoadTasks, Urls};
 pub use log::{Log, server_state_digest};

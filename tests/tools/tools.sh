@@ -467,6 +467,10 @@ install_chart-tests() {
 tool root 'run the tests as root'
 works_root() { [ "$(id -u)" = 0 ]; }
 
+# The checks against the previous release read its files from git.
+tool history 'use a clone of git, and run git fetch --unshallow if it is shallow'
+works_history() { git -C "$checkout" cat-file -e "$(cat "$checkout/tests/compat/previous-release")^{commit}"; }
+
 # A full disk is a small file system in memory.
 tool mount 'run the tests as a root that may mount file systems'
 works_mount() { unshare --mount mount -t tmpfs -o size=1m tmpfs "$tools/logs"; }

@@ -104,8 +104,6 @@ def connect_directory(company: Company) -> None:
     with company.change() as model:
         model.active.add(DIRECTORY)
         model.privileged.add(DIRECTORY)
-    # In release 0.5.0, a directory can add members only to groups whose permissions it has.
-    allow(company, DIRECTORY, "editor", "folder:company")
 
 
 def open_help_desk(company: Company) -> None:
@@ -134,6 +132,8 @@ def prepare_escalation(company: Company) -> None:
         directory.join(company, head, "leads")
     # An application's own roles can't be used in escalations.
     company.administer("POST roles", {"slug": "responder", "scope": "object", "permissions": [READ, EDIT]})
+    # An administrator makes these groups eligible, so the directory needs their permissions to add members.
+    allow(company, DIRECTORY, "editor", "folder:production")
     eligibility = {
         "subject": f"group:{company.ids['on-call']}",
         "role": "responder",

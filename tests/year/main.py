@@ -28,7 +28,7 @@ from results import Wrong
 def play(programs: Programs, seed: int, months: list[Month], folder: Path) -> None:
     began = time.monotonic()
     with ExitStack() as stack, (folder / "jobs.log").open("w", buffering=1) as diary:
-        company = Company(stack, operations.start_servers(stack, folder, programs.old), programs, seed)
+        company = Company(stack, operations.start_servers(stack, folder, programs), programs, seed)
         founding.found(company)
         for number, month in enumerate(months, start=1):
             for job in month.jobs:
@@ -115,7 +115,7 @@ def run(programs: Programs, seed: int, is_short: bool, planted: str | None) -> N
 def main() -> None:
     parser = argparse.ArgumentParser(prog="run.sh", description=__doc__)
     parser.add_argument("program", type=Path, help="the program `charter` to test")
-    parser.add_argument("--old", type=Path, help="the program of 0.5.0; without it, the upgrade is only a restart")
+    parser.add_argument("--old", type=Path, help="the previous release; without it, the upgrade is only a restart")
     parser.add_argument("--seed", type=int, default=1)
     parser.add_argument("--short", action="store_true", help="play four short months")
     parser.add_argument("--plant", choices=[*FAULTS, "each"], help="pass only if the year notices this fault")

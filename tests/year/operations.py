@@ -9,29 +9,27 @@ from pathlib import Path
 import developer
 import directory
 import feeding
-import founding
 import staff
 import tables
 import verdict
 from api import Json
-from company import AUDITOR, DIRECTORY, TRACKER, Company
+from company import AUDITOR, TRACKER, Company, Programs
 from expectations import wait_until
 from processes import Server, create_database, drop_database
 from results import Result, require, require_same
 
 
-def start_servers(stack: ExitStack, folder: Path, program: str) -> list[Server]:
+def start_servers(stack: ExitStack, folder: Path, programs: Programs) -> list[Server]:
     settings = {
         "CHARTER_DATABASE_URL": create_database(),
         "CHARTER_NATS_URL": os.environ["CHARTER_TEST_NATS_URL"],
         "CHARTER_BACKUPS": str(folder / "backups"),
         "CHARTER_BACKUP_EVERY": "1d",
-        "CHARTER_BACKUP_CHANGES_EVERY": "2s",
     }
     servers = [Server(stack, folder / name, settings) for name in ["first", "second"]]
-    servers[0].start(program)
-    servers[0].set_up(program)
-    servers[1].start(program)
+    servers[0].start(programs.old)
+    servers[0].set_up(programs.new)
+    servers[1].start(programs.old)
     return servers
 
 
@@ -39,7 +37,7 @@ def upgrade_first_server(company: Company) -> None:
     """The jobs after this job reach both releases. A restore will begin with the backup of the old release."""
     first = company.servers[0]
     wait_for_scheduled_backup(company)
-    first.run(company.programs.old, "backup")
+    first.run(company.programs.new, "system", "backup")
     first.run(company.programs.new, "system", "migrate")
     replace_program(company, first)
 
@@ -59,26 +57,12 @@ def upgrade_second_server(company: Company) -> None:
     replace_program(company, company.servers[1])
     company.stream.start(company.tokens[AUDITOR])
     company.is_upgraded = True
-    narrow_directory(company)
     developer.subscribe(company)
     feeding.adopt_charter(company)
 
 
-def narrow_directory(company: Company) -> None:
-    """As the upgrade notes say, the directory no longer needs what its groups have been granted."""
-    query = f"subject=user:{company.ids[DIRECTORY]}&scope={company.reference('folder:company')}"
-    (grant,) = company.administer(f"GET grants?{query}")["items"]
-    company.administer(f"DELETE grants/{grant['id']}")
-    with company.change() as model:
-        model.end_grants(lambda grant: grant.subject == DIRECTORY)
-    # An administrator has made the groups for escalations eligible, so the directory still needs their role.
-    founding.allow(company, DIRECTORY, "editor", "folder:production")
-
-
 def replace_program(company: Company, server: Server) -> None:
-    """Without the setting, the new release writes a segment within seconds of each change."""
     server.stop()
-    del server.variables["CHARTER_BACKUP_CHANGES_EVERY"]
     server.start(company.programs.new)
 
 

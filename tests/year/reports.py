@@ -218,7 +218,7 @@ def compare_privileged(company: Company) -> None:
 def keep_checkpoint(company: Company) -> None:
     company.log_key = company.send(AUDITOR, "GET log")["verifier_key"]
     server = company.servers[0]
-    checkpoint = server.run(company.programs.old, "audit", "log", "checkpoint", token=company.tokens[AUDITOR])
+    checkpoint = server.run(company.programs.new, "audit", "log", "checkpoint", token=company.tokens[AUDITOR])
     (company.folder / "kept.checkpoint").write_text(checkpoint)
 
 

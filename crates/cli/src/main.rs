@@ -6,8 +6,6 @@ mod cli;
 mod client;
 mod cmd;
 mod command_line;
-#[cfg(test)]
-mod compat;
 mod contexts;
 mod dispatch;
 mod example;

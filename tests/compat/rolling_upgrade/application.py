@@ -1,4 +1,4 @@
-"""What the application does through the old SDK."""
+"""What the application does through the SDK."""
 
 from charter_sdk import Change, Charter
 

@@ -26,7 +26,7 @@ COMMANDS_PER_PHASE = 20
 
 class Installation:
     def __init__(self, stack: ExitStack, old: str, new: str, scratch: Path) -> None:
-        """Starts the old release, with the company, the application, the followers and the load."""
+        """Starts the old release's servers and followers. The command line and the SDK are upgraded already."""
         self.stack, self.old, self.new, self.scratch = stack, old, new, scratch
         settings = {
             "CHARTER_DATABASE_URL": create_database(),
@@ -36,21 +36,21 @@ class Installation:
         self.servers = [Server(stack, scratch / name, settings) for name in ["first", "second"]]
         first, second = self.servers
         first.start(old)
-        first.set_up(old)
-        self.questions = json.loads(first.run(old, "demo", "--company", "-o", "json"))
+        first.set_up(new)
+        self.questions = json.loads(first.run(new, "demo", "--company", "-o", "json"))
         catalog = str(Path(__file__).with_name("catalog.yaml"))
-        token = first.record(old, "integration", "create", "docs", "--folder", "docs", "--catalog", catalog)["secret"]
+        token = first.record(new, "application", "create", "docs", "--folder", "docs", "--catalog", catalog)["secret"]
         with application.connect(first, token) as client:
             self.ids = application.create_users_and_documents(client)
             application.lengthen_history(client)
             self.version_before_load = client.version
-        wait_for_tables(first, old, self.version_before_load)
+        wait_for_tables(first, new, self.version_before_load)
         second.start(old)
-        second.sign_in(old)
+        second.sign_in(new)
         user = self.ids[WATCHED.user]
         self.followers = [Follower(stack, old, first, user, "nats"), Follower(stack, old, second, user, "http")]
         self.load = Load(stack, self.servers, token)
-        self.lists = Lists(stack, self.servers, first.record(old, "account", "token", "create", "lists")["secret"])
+        self.lists = Lists(stack, self.servers, first.record(new, "account", "token", "create", "lists")["secret"])
 
     def phase(self, name: str) -> None:
         """Waits until each server in service, and its follower, has made progress from now on."""
@@ -82,10 +82,10 @@ class Installation:
     def ask_about_company(self, server: Server) -> None:
         expect(bool(self.questions), "The demo named no questions.")
         for question in self.questions:
-            server.run(self.old, *shlex.split(question["command"])[1:], exits=[question["exit_code"]])
+            server.run(self.new, *shlex.split(question["command"])[1:], exits=[question["exit_code"]])
 
     def back_up(self) -> dict[str, Any]:
-        return dict(self.servers[0].record(self.old, "backup")["result"])
+        return dict(self.servers[0].record(self.new, "system", "backup")["result"])
 
     def upgrade(self) -> None:
         first, second = self.servers

@@ -31,10 +31,14 @@ def find_commands(events: list[dict[str, Any]], commands: list[Command], ids: di
     return found
 
 
-def expect_two_versions(server: Server, program: str) -> None:
-    """The new release must have its own tables of the history, while the old release's tables stay active."""
-    history = next(it for it in server.rows(program, "system", "projections", "ls") if it["name"] == "audit_history")
-    active = [it["version"] for it in history["generations"] if it["active"]]
-    new = [it["version"] for it in history["generations"] if it["new"]]
-    expect(new == [history["version"]] and bool(active) and active < new, f"No later version waits in {history}.")
-    print(f"Version {active[0]} of the history is active, and the {server.name} server reads version {new[0]}.")
+def expect_tables_of_both_releases(old_server: Server, new_server: Server, program: str) -> None:
+    """The old release's tables must stay active, and the new release must have its own where their versions differ."""
+    old_versions = {it["name"]: it["version"] for it in old_server.rows(program, "system", "projections", "ls")}
+    for projection in new_server.rows(program, "system", "projections", "ls"):
+        name, version = projection["name"], projection["version"]
+        old_version = old_versions.get(name, version)
+        active = [it["version"] for it in projection["generations"] if it["active"]]
+        waiting = [it["version"] for it in projection["generations"] if it["new"]]
+        expect(active in ([], [old_version]), f"The old release's tables are not active in {projection}.")
+        expect(waiting == ([] if version == old_version else [version]), f"Other tables wait in {projection}.")
+        print(f"The old server reads version {old_version} of {name}, and the new server reads version {version}.")

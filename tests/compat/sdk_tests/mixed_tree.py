@@ -1,4 +1,4 @@
-"""Builds a folder like the repository, in which today's SDKs lie beside the tests of an earlier release."""
+"""Builds a folder like the repository, with the tests of the previous release and the SDKs that they test."""
 
 import json
 import shutil
@@ -32,9 +32,6 @@ FROM_RELEASE = (
     "sdks/typescript/tests/",
 )
 
-# The tests import the SDKs from these files, by their place in the folder.
-SDK_SOURCES = ("sdks/go/*.go", "sdks/go/chartertest/*.go", "sdks/python/src/**/*.py", "sdks/typescript/src/**/*.ts")
-
 # The scripts look for the tools and for Go's cache beside their own sources.
 LINKED = (
     "sdks/typescript/node_modules",
@@ -46,10 +43,13 @@ LINKED = (
 PACKAGE_JSON = "sdks/typescript/package.json"
 
 
-def build(release: str, tree: Path) -> None:
-    _extract_tests(release, tree)
-    _copy_todays_sdks(tree)
-    _take_version_of(release, tree)
+def build(release: str, tree: Path, *, has_current_sdks: bool) -> None:
+    if has_current_sdks:
+        _extract(release, FROM_RELEASE, tree)
+        _copy_todays_sdks(tree)
+        _take_version_of(release, tree)
+    else:
+        _extract(release, ("sdks/", *FROM_RELEASE), tree)
     (CHECKOUT / "target/sdk-go/cache").mkdir(parents=True, exist_ok=True)
     for path in LINKED:
         link = tree / path
@@ -57,43 +57,12 @@ def build(release: str, tree: Path) -> None:
         link.symlink_to(CHECKOUT / path)
 
 
-def expect_single_request(tree: Path, call: str) -> set[str]:
-    """Makes the shared cases expect one request of a call, and returns the names of those that expected more."""
-    file = tree / "sdks/cases/cases.json"
-    content = json.loads(file.read_text())
-    changed = set()
-    for case in content["cases"]:
-        for step in case["steps"]:
-            if step["call"] != call or step.get("requests", 1) <= 1:
-                continue
-            step["requests"] = 1
-            step["keys"] = 1
-            changed.add(case["name"])
-    file.write_text(json.dumps(content))
-    return changed
-
-
-def foreign_sources(tree: Path) -> list[str]:
-    """Returns the source files of the SDKs that differ from today's, or that only one side has."""
-    in_tree = _sources_in(tree)
-    in_checkout = _sources_in(CHECKOUT)
-    paths = in_tree.keys() | in_checkout.keys()
-    return sorted(path for path in paths if in_tree.get(path) != in_checkout.get(path))
-
-
-def _sources_in(folder: Path) -> dict[str, bytes]:
-    files = [file for pattern in SDK_SOURCES for file in folder.glob(pattern)]
-    return {str(file.relative_to(folder)): file.read_bytes() for file in files}
-
-
 def _git(*arguments: str) -> bytes:
     return subprocess.check_output(["git", *arguments], cwd=CHECKOUT)
 
 
-def _extract_tests(release: str, tree: Path) -> None:
-    # A release may lack a folder that later releases have.
-    present = [path for path in FROM_RELEASE if _git("ls-tree", release, path)]
-    archive = _git("archive", release, *present)
+def _extract(release: str, paths: tuple[str, ...], tree: Path) -> None:
+    archive = _git("archive", release, *paths)
     subprocess.run(["tar", "--extract", "--directory", tree], input=archive, check=True)
 
 

@@ -1,102 +1,67 @@
-"""Runs the tests that an earlier release had for its SDKs, with today's SDKs and today's server."""
+"""Runs the tests that the previous release had for its SDKs, against the server in CHARTER_PROGRAM."""
 
 import argparse
 import sys
 import tempfile
-import textwrap
-import time
-from itertools import groupby
+import tomllib
+from fnmatch import fnmatchcase
 from pathlib import Path
 
-import left_out
 import mixed_tree
-from left_out import Entry, LeftOut
 from parts import PARTS, Outcome
 
+BREAKS = Path(__file__).with_name("breaks.toml")
 
-def faults_of(outcome: Outcome, entries: list[Entry]) -> list[str]:
-    """Returns what fails the suite. The tests that are left out run too, so that the list can't name a passing test."""
-    if not outcome.has_finished:
-        return ["the tests did not compile, or did not run to their end"]
+
+def read_breaks(sdks: str) -> dict[str, str]:
+    """Returns the patterns of the tests that may fail, each with the heading of its upgrade step."""
+    newest_release = (mixed_tree.CHECKOUT / "CHANGELOG.md").read_text().split("\n## ")[1]
+    step_by_pattern: dict[str, str] = {}
+    for step, patterns in tomllib.loads(BREAKS.read_text())[sdks].items():
+        if f"# {step}\n" not in newest_release:
+            raise ValueError(f"{BREAKS.name} names the upgrade step `{step}`, which the changelog lacks")
+        step_by_pattern |= dict.fromkeys(patterns, step)
+    return step_by_pattern
+
+
+def faults_of(part: str, outcome: Outcome, step_by_pattern: dict[str, str]) -> list[str]:
+    if not outcome.has_finished or not outcome.passed:
+        return [f"{part}: the tests did not compile, or did not run to their end"]
     faults = []
-    if not outcome.passed:
-        faults.append("no test has passed")
-
-    unexplained = set(outcome.failed)
-    for entry in entries:
-        failed = entry.matches(outcome.failed)
-        passed = entry.matches(outcome.passed)
-        unexplained -= failed
-        if not failed and not passed:
-            faults.append(f"`{entry.pattern}` of {left_out.FILE.name} matches no test")
-        faults += [f"`{test}` passes: remove it from {left_out.FILE.name}" for test in sorted(passed)]
-    return faults + [f"`{test}` fails" for test in sorted(unexplained)]
-
-
-def print_left_out(heading: str, reason: str, tests: set[str]) -> None:
-    print(f"  Left out, {heading}:")
-    print(textwrap.fill(reason, width=120, initial_indent="    ", subsequent_indent="    "))
-    for test in sorted(tests):
-        print(f"    - {test}")
-
-
-def print_entries(outcome: Outcome, entries: list[Entry]) -> None:
-    for reason, same_reason in groupby(entries, key=lambda entry: entry.reason):
-        explained = list(same_reason)
-        tests = {test for entry in explained for test in entry.matches(outcome.failed)}
-        print_left_out(left_out.HEADING_BY_GROUP[explained[0].group], reason, tests)
-
-
-def expect_single_requests(tree: Path, reason_by_call: dict[str, str]) -> list[str]:
-    faults = []
-    for call, reason in reason_by_call.items():
-        cases = mixed_tree.expect_single_request(tree, call)
-        print_left_out(f"only the earlier number of requests of `{call}`", reason, cases)
-        if not cases:
-            faults.append(f"`{call}` of {left_out.FILE.name} matches no case with several requests")
+    for test in sorted(f"{part}: {name}" for name in outcome.failed):
+        steps = [step for pattern, step in step_by_pattern.items() if fnmatchcase(test, pattern)]
+        if steps:
+            print(f"  `{test}` fails, as the upgrade step `{steps[0]}` says.")
+        else:
+            faults.append(test)
     return faults
 
 
-def run_part(part: str, tree: Path, entries: list[Entry]) -> list[str]:
-    began = time.monotonic()
+def run_part(part: str, tree: Path, step_by_pattern: dict[str, str]) -> list[str]:
     outcome = PARTS[part](tree)
-    seconds = time.monotonic() - began
-    faults = faults_of(outcome, entries)
-    if faults:
-        print(outcome.output)
-    total = len(outcome.passed) + len(outcome.failed)
-    print(f"{part}: {len(outcome.passed)} of {total} passed, in {seconds:.0f} s")
-    print_entries(outcome, entries)
-    sys.stdout.flush()
-    return [f"{part}: {fault}" for fault in faults]
-
-
-def run_release(release: str, parts: list[str], excused: LeftOut) -> list[str]:
-    with tempfile.TemporaryDirectory() as folder:
-        tree = Path(folder)
-        mixed_tree.build(release, tree)
-        foreign = mixed_tree.foreign_sources(tree)
-        if foreign:
-            return [f"the tests would import `{path}`, which is not today's" for path in foreign]
-        faults = expect_single_requests(tree, excused.single_requests)
-        for part in parts:
-            of_part = [entry for entry in excused.entries if entry.part == part]
-            faults += run_part(part, tree, of_part)
-        return faults
+    print(f"{part}: {len(outcome.passed)} of {len(outcome.passed | outcome.failed)} passed")
+    faults = faults_of(part, outcome, step_by_pattern)
+    print(outcome.output if faults else "", end="", flush=True)
+    return faults
 
 
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("release", metavar="COMMIT")
-    parser.add_argument("--known-releases", nargs="+", required=True, metavar="COMMIT")
-    parser.add_argument("--parts", nargs="+", choices=PARTS, default=list(PARTS), help="run only these parts")
+    parser.add_argument("--sdks", choices=["previous", "current"], required=True, help="the SDKs that are tested")
+    parser.add_argument("--parts", default="*", metavar="PATTERN", help=f"selects among: {', '.join(PARTS)}")
     arguments = parser.parse_args()
-    excused = left_out.read(arguments.release, arguments.known_releases, PARTS)
+    parts = [part for part in PARTS if fnmatchcase(part, arguments.parts)]
+    if not parts:
+        parser.error("no part has such a name")
+    step_by_pattern = read_breaks(arguments.sdks)
 
-    print(f"The tests of {arguments.release}, with today's SDKs:", flush=True)
-    faults = run_release(arguments.release, arguments.parts, excused)
+    print(f"The tests of {arguments.release}, with the {arguments.sdks} SDKs:", flush=True)
+    with tempfile.TemporaryDirectory() as folder:
+        mixed_tree.build(arguments.release, Path(folder), has_current_sdks=arguments.sdks == "current")
+        faults = [fault for part in parts for fault in run_part(part, Path(folder), step_by_pattern)]
     for fault in faults:
-        print(f"FAILED {arguments.release}, {fault}", file=sys.stderr)
+        print(f"FAILED {fault}", file=sys.stderr)
     return 1 if faults else 0
 
 

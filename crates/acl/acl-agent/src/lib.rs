@@ -5,8 +5,6 @@
 
 mod module;
 mod runtime;
-#[cfg(test)]
-mod sdk_compat;
 mod targets;
 
 pub use module::AclModule;

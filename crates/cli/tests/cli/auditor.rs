@@ -1,10 +1,9 @@
 //! The manual's eight requests of an auditor, in the demo company and with only the auditor's role.
 
 use crate::{
-    compat::features::person,
     manual::read_page,
     periods::csv_rows,
-    support::{Home, Server},
+    support::{Home, PASSWORD, Server},
 };
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -17,6 +16,16 @@ fn as_auditor(server: &Server, administrator: &Home) -> (Home, String) {
     administrator.run("grant allow outside-auditor --role company-auditor").done();
     let token = administrator.run("-q account token create audit --user outside-auditor").done().stdout;
     (Home::at(server), token.trim().to_owned())
+}
+
+/// Creates a person, and returns the home in which they are signed in.
+fn person(server: &Server, admin: &Home, name: &str) -> Home {
+    let home = Home::at(server);
+    admin.run(&format!("user create {name}")).done();
+    let link = admin.run(&format!("user reset-link {name} -q")).done().stdout;
+    home.run_with(&["account", "reset-password", "--stdin"], &format!("{link}{PASSWORD}\n")).done();
+    home.run_with(&["login", name, "--password-stdin"], PASSWORD).done();
+    home
 }
 
 /// Returns the commands of the page's first section.
@@ -96,7 +105,7 @@ fn each_request_is_one_command_whose_file_opens_in_a_spreadsheet() {
     find(&changes, &[("type", "grant.issued"), ("request_id", &request), ("approved_by", "ada")]);
     find(&changes, &[("type", "grant.issued"), ("request_kind", "break_glass"), ("approved_by", "")]);
     assert!(
-        find(&changes, &[("type", "role.created"), ("role", "wide")])["change"].contains("core.user.edit")
+        find(&changes, &[("type", "role.created"), ("role", "wide")])["after"].contains("core.user.edit")
     );
     let leaver = find(&sheet(movements), &[("username", "sam.okafor"), ("movement", "leaver")]).clone();
     assert_eq!([&leaver["access_ended"], &leaver["reason"]], [&leaver["time"], &format!("'{FORMULA}")]);
@@ -125,7 +134,7 @@ fn each_request_is_one_command_whose_file_opens_in_a_spreadsheet() {
         let offline = format!(
             "system replay periods --file log.ndjson --permission {permission} --from 90d -o csv --heading"
         );
-        let offline = save(&auditor, "", &offline).replace(",incomplete,", ",after_the_file,");
+        let offline = save(&auditor, "", &offline).replace(",incomplete\n", ",after_the_file\n");
         assert_eq!(evidence(&offline), evidence(report));
     }
 }

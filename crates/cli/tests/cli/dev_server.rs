@@ -34,7 +34,7 @@ fn temporary_installation_prints_one_line_and_leaves_nothing() {
     let catalog = home.file("docs.yaml", CATALOG);
     let temporary = home.path("tmp");
     fs::create_dir(&temporary).unwrap();
-    let mut command = home.command_of_this_build();
+    let mut command = home.command();
     command
         .args(["serve", "--dev", "--catalog", &catalog])
         .env("TMPDIR", &temporary)
@@ -43,7 +43,7 @@ fn temporary_installation_prints_one_line_and_leaves_nothing() {
     let mut lines = BufReader::new(server.0.stdout.take().unwrap()).lines();
     let ready: Value = serde_json::from_str(&lines.next().unwrap().unwrap()).unwrap();
     let run = |token: &str, args: &str| {
-        let mut client = home.command_of_this_build();
+        let mut client = home.command();
         client
             .env("CHARTER_SERVER", ready["url"].as_str().unwrap())
             .env("CHARTER_TOKEN", ready[token].as_str().unwrap());
@@ -71,13 +71,13 @@ fn temporary_installation_prints_one_line_and_leaves_nothing() {
 fn temporary_installation_takes_no_real_store() {
     let home = Home::new();
     let catalog = home.file("docs.yaml", CATALOG);
-    let mut command = home.command_of_this_build();
+    let mut command = home.command();
     command.args(["serve", "--dev", "--catalog", &catalog, "--data", "real"]);
     let refused = finish(&mut command, "");
     assert!(refused.code == 2 && refused.stderr.contains("`--data`"), "{}", refused.stderr);
     assert!(!home.path("real").exists());
 
-    let mut command = home.command_of_this_build();
+    let mut command = home.command();
     command.args(["serve", "--dev", "--catalog", &catalog, "--config", "real.toml"]);
     finish(&mut command, "").fails(2, "reads no configuration file");
 }
@@ -92,7 +92,7 @@ objects: [{type: doc, name: plan, owner: alice}]
 checks: [{user: alice, permission: docs.doc.read, on: 'doc:plan', expect: allow}]
 ";
     home.file("owners.yaml", scenario);
-    let run = |args: &[&str]| finish(home.command_of_this_build().args(args), "").code;
+    let run = |args: &[&str]| finish(home.command().args(args), "").code;
     assert_eq!(run(&["test", "--catalog", "docs.yaml", "owners.yaml"]), 0);
     assert_ne!(run(&["test", "owners.yaml"]), 0);
 }
@@ -111,14 +111,14 @@ fn chosen_token_stays_valid_when_a_test_empties_the_application() {
     const TOKEN: &str = "token-for-development";
     let home = Home::new();
     let catalog = home.file("docs.yaml", CATALOG);
-    let mut command = home.command_of_this_build();
+    let mut command = home.command();
     command.args(["serve", "--dev", "--catalog", &catalog, "--application-token", TOKEN]);
     let mut server = Running(command.stdin(Stdio::null()).stdout(Stdio::piped()).spawn().unwrap());
     let line = BufReader::new(server.0.stdout.take().unwrap()).lines().next().unwrap().unwrap();
     let ready: Value = serde_json::from_str(&line).unwrap();
     let url = ready["url"].as_str().unwrap();
     let create_alice = || {
-        let mut client = home.command_of_this_build();
+        let mut client = home.command();
         client.env("CHARTER_SERVER", url).env("CHARTER_TOKEN", TOKEN).args(["user", "create", "alice"]);
         finish(&mut client, "").code
     };

@@ -1,10 +1,11 @@
 //! `charter follow`: what it prints, that it continues from its snapshot, and how it ends.
 
-use crate::support::{Home, Server, earlier_build, finish};
+use crate::support::{Home, Server, finish};
 use reqwest::Method;
 use serde_json::{Value, json};
 use std::{
     io::{BufRead, BufReader, Lines, Read},
+    path::Path,
     process::{Child, ChildStdout, Stdio},
 };
 
@@ -15,8 +16,12 @@ struct FollowProcess {
 }
 
 impl FollowProcess {
+    /// Starts the follower of this build, or under `make compat` the follower of the previous release.
     fn start(home: &Home, args: &str) -> Self {
-        let mut command = home.command();
+        let mut command = match std::env::var_os("CHARTER_EARLIER") {
+            Some(folder) => home.command_of(&Path::new(&folder).join("charter")),
+            None => home.command(),
+        };
         command.args(["follow", "-o", "jsonl"]).args(args.split_whitespace());
         let child =
             command.stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::inherit()).spawn().unwrap();
@@ -98,34 +103,8 @@ fn changed_decision_is_printed() {
     assert_eq!(follow.stop("-INT"), Some(0));
 }
 
-#[test]
-fn follower_decides_until_an_unreadable_event() {
-    let data = Home::new();
-    let server = Server::start(&data.path("data"));
-    let home = server.set_up();
-    home.run("user create bob").done();
-    let mut follow = FollowProcess::start(&home, "--check bob core.user.read");
-    assert_eq!(follow.next("decision")["allowed"], false);
-    home.run("grant allow user:bob --permission core.user.read").done();
-    assert_eq!(follow.next("decision")["allowed"], true);
-
-    let token = home.run("token create ci").done().stdout;
-    let mut renewing = home.command_of_this_build();
-    finish(renewing.env("CHARTER_TOKEN", token.trim()).args(["token", "renew"]), "").done();
-
-    // Only 90bed61 does not know the event of a renewal. Later programs continue.
-    home.run("user suspend bob").done();
-    let decision = follow.next("decision");
-    let why = decision["because"].as_str().unwrap();
-    if earlier_build().as_deref() != Some("90bed61") {
-        assert_eq!((&decision["allowed"], why), (&Value::Bool(false), "inactive_subject"));
-    } else {
-        assert!(decision["allowed"].is_null(), "{decision}");
-        assert!(why.contains("can't be read by this build") && why.contains("use a newer one"), "{why}");
-    }
-}
-
-/// The events with which release 0.4.0 took access away. Its follower stops at an event that it can't read.
+/// The events that take access away. A follower stops at an event that it can't read, so the previous release must know
+/// each of them.
 const EVENTS_OF_LEAVING: [&str; 10] = [
     "credential.password_changed",
     "credential.sessions_ended",
@@ -168,13 +147,8 @@ async fn send_scim(home: &Home, token: &str, method: Method, user: &str) -> u16 
     request.send().await.unwrap().status().as_u16()
 }
 
-/// `make compat` runs this test with the command line and the follower of 0.4.0. Other runs rely on the list of events.
 #[tokio::test]
-async fn follower_of_0_4_0_follows_suspensions_removals_and_offboardings() {
-    if matches!(earlier_build().as_deref(), Some("90bed61" | "7371cec" | "5e98c12")) {
-        // The command lines of these releases lack some of the verbs below.
-        return;
-    }
+async fn taking_access_away_writes_only_events_that_the_previous_release_reads() {
     let data = Home::new();
     let server = Server::start(&data.path("data"));
     let home = server.set_up();
@@ -191,8 +165,7 @@ async fn follower_of_0_4_0_follows_suspensions_removals_and_offboardings() {
     home.run("user offboard cleo --successor ada --yes").done();
     home.run("user offboard dan --successor ada --delete --yes").done();
     let file = home.file("users.csv", "username,email,status\neve,eve@example.org,suspended\n");
-    // The import of 0.4.0 gives up after the refused address, so this build has to send the suspension.
-    let mut import = home.command_of_this_build();
+    let mut import = home.command();
     import.env("CHARTER_TOKEN", &token).args(["import", "users", &file, "--update"]);
     assert_eq!(finish(&mut import, "").code, 3);
     home.run("user offboard finn --successor ada --yes").done();
@@ -237,10 +210,6 @@ fn follow_is_interruptible_before_first_response() {
 
 #[test]
 fn follow_error_is_one_line() {
-    // 90bed61 has other texts. Its exit codes are compared with the tests named `compat`.
-    if earlier_build().as_deref() == Some("90bed61") {
-        return;
-    }
     let data = Home::new();
     let server = Server::start(&data.path("data"));
     let home = server.set_up();

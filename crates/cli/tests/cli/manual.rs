@@ -6,8 +6,8 @@ use std::{fs, path::Path};
 const DOCS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs");
 
 const ROOT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../..");
-const TUTORIAL: &str = "concepts/tutorial.md";
-const FIRST_APP: &str = "integrate/first-app.md";
+pub(crate) const TUTORIAL: &str = "concepts/tutorial.md";
+pub(crate) const FIRST_APP: &str = "integrate/first-app.md";
 
 /// The pages with commands that the tests of this file leave out.
 const LEFT_OUT: [&str; 19] = [
@@ -37,8 +37,9 @@ const LEFT_OUT: [&str; 19] = [
     TUTORIAL,
 ];
 
-/// Returns the guides that have commands, in the order of the manual's first page.
-fn guides() -> Vec<String> {
+/// Returns the guides that have commands, in the order of the manual's first page. `docs` is the manual's folder.
+pub(crate) fn guides(docs: &Path) -> Vec<String> {
+    let read_page = |name: &str| fs::read_to_string(docs.join(name)).unwrap();
     let contents = read_page("README.md");
     let links =
         contents.lines().filter_map(|line| line.strip_prefix("- [")?.split_once("](")?.1.strip_suffix(')'));
@@ -121,7 +122,7 @@ fn guides_work_as_printed_in_reading_order_on_one_installation() {
     assert_eq!(terminal.run(command, root), preview);
     require_point(TUTORIAL, &terminal.check(&Path::new(DOCS).join(TUTORIAL), root));
 
-    let guides = guides();
+    let guides = guides(Path::new(DOCS));
     assert!(POINTS.iter().all(|(page, _)| guides.iter().any(|name| name == page)), "{guides:?}");
     for name in guides {
         if name == "integrate/integrations.md" {
@@ -137,7 +138,7 @@ fn guides_work_as_printed_in_reading_order_on_one_installation() {
 fn no_guide_needs_an_earlier_guide_but_the_tutorial() {
     let terminal = after_setup();
     require_point(TUTORIAL, &terminal.replay(&read_page(TUTORIAL), Path::new(ROOT)));
-    let mut guides = guides();
+    let mut guides = guides(Path::new(DOCS));
     guides.reverse();
     // `charter init` overwrites no file, and other guides save a `docs.yaml`.
     guides.sort_by_key(|name| name != "integrate/connect.md");

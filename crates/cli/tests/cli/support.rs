@@ -93,21 +93,10 @@ fn time_at(text: &str) -> Option<usize> {
     candidate.char_indices().all(fits).then(|| text.find('Z').map_or(20, |at| at + 1))
 }
 
-/// Returns the commit whose programs `make compat` runs. Their folder is named after it.
-pub(crate) fn earlier_build() -> Option<String> {
-    let folder = PathBuf::from(std::env::var_os("CHARTER_EARLIER")?);
-    Some(folder.file_name().unwrap().to_str().unwrap().to_owned())
-}
-
-/// Returns the path of a program of this build, or under `make compat` of the earlier one.
+/// Returns the path of a program of this build.
 pub(crate) fn program(name: &str) -> PathBuf {
-    match std::env::var_os("CHARTER_EARLIER") {
-        Some(folder) => Path::new(&folder).join(name),
-        None => {
-            charter_test_services::require_program(name).unwrap();
-            Path::new(env!("CARGO_BIN_EXE_charter")).with_file_name(name)
-        }
-    }
+    charter_test_services::require_program(name).unwrap();
+    Path::new(env!("CARGO_BIN_EXE_charter")).with_file_name(name)
 }
 
 /// The home of one test: a context file and a data folder in a temporary folder.
@@ -136,14 +125,8 @@ impl Home {
         self.path(name).display().to_string()
     }
 
-    /// The program with this home, and without any other configuration of this machine. Under `make compat` it is that
-    /// of an earlier build.
+    /// The program with this home, and without any other configuration of this machine.
     pub(crate) fn command(&self) -> Command {
-        self.command_of(&program("charter"))
-    }
-
-    /// The program of this build in any case. Used for servers, and for commands on their data.
-    pub(crate) fn command_of_this_build(&self) -> Command {
         self.command_of(Path::new(env!("CARGO_BIN_EXE_charter")))
     }
 
@@ -209,7 +192,7 @@ impl Server {
     pub(crate) fn start_with(data: &Path, variables: &[(&str, &str)]) -> Self {
         let home = Home::new();
         let mut child = home
-            .command_of_this_build()
+            .command()
             .args(["serve", "--listen", "127.0.0.1:0", "--log", "warn", "--data"])
             .arg(data)
             .envs(variables.iter().copied())

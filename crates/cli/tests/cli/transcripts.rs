@@ -10,7 +10,7 @@ const FOLDER: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/cli/transcripts
 enum Line<'a> {
     Text(&'a str),
     Command(String),
-    Output,
+    Output(&'a str),
 }
 
 /// Whether a command goes on in the next line: after a backslash, or inside the body of a request.
@@ -35,12 +35,30 @@ fn lines(text: &str) -> Vec<Line<'_>> {
                 found.push(Line::Text(line));
             }
             (true, line) => {
-                found.push(line.strip_prefix("$ ").map(str::to_owned).map_or(Line::Output, Line::Command))
+                found.push(line.strip_prefix("$ ").map(str::to_owned).map_or(Line::Output(line), Line::Command))
             }
             (false, line) => found.push(Line::Text(line)),
         }
     }
     found
+}
+
+/// A command of a transcript, with the output that the transcript shows for it.
+pub(crate) struct Example {
+    pub(crate) command: String,
+    pub(crate) output: String,
+}
+
+pub(crate) fn examples_in(text: &str) -> Vec<Example> {
+    let mut examples: Vec<Example> = Vec::new();
+    for line in lines(text) {
+        match (line, examples.last_mut()) {
+            (Line::Command(command), _) => examples.push(Example { command, output: String::new() }),
+            (Line::Output(line), Some(example)) => example.output += &format!("{line}\n"),
+            (Line::Output(_) | Line::Text(_), _) => {}
+        }
+    }
+    examples
 }
 
 fn with_single_spaces(line: &str) -> String {
@@ -115,7 +133,7 @@ impl Terminal {
     pub(crate) fn replay(&self, text: &str, folder: &Path) -> String {
         let with_output = |line| match line {
             Line::Text(text) => format!("{text}\n"),
-            Line::Output => String::new(),
+            Line::Output(_) => String::new(),
             Line::Command(command) => format!("$ {command}\n{}", self.run(&command, folder)),
         };
         lines(text).into_iter().map(with_output).collect()

@@ -26,6 +26,7 @@ impl Tool {
     pub const FAKETIME: Self = Self("faketime");
     pub const GO: Self = Self("go");
     pub const HELM: Self = Self("helm");
+    pub const HISTORY: Self = Self("history");
     pub const KERBEROS: Self = Self("kerberos");
     pub const KUBERNETES: Self = Self("kubernetes");
     pub const MINETEST: Self = Self("minetest");

@@ -1,5 +1,4 @@
-//! Tools for tests: builders, fixed times and ids, the naive model, workload generators, and the comparison of API
-//! surfaces.
+//! Tools for tests: builders, fixed times and ids, the naive model and workload generators.
 //!
 //! For tests and benchmarks. Knows the events and the rules of `docs/concepts/decisions.md`. Must not know the real
 //! policy: the model has to compute its answers independently.
@@ -15,10 +14,8 @@ pub mod history;
 pub mod maze;
 pub mod model;
 pub mod ocsf;
-pub mod promises;
 pub mod random;
 mod run_length;
-pub mod surface;
 pub mod timeline;
 #[cfg(test)]
 mod workload_tests;
@@ -29,7 +26,5 @@ pub use clock::at;
 pub use grant::{GrantSpec, to_group, to_user};
 pub use history::History;
 pub use ids::SequentialIds;
-pub use promises::Promises;
 pub use rng::Rng;
 pub use run_length::short_or_full;
-pub use surface::Surface;

@@ -8,6 +8,7 @@
 
 mod asyncapi;
 mod compat;
+mod frozen_schemas;
 mod layers;
 mod links;
 mod manual;
@@ -65,12 +66,8 @@ enum Task {
         #[arg(long)]
         check: bool,
     },
-    /// Fail when this build lacks what an earlier one promised: see `tests/compat`.
-    Compat {
-        /// If nothing is broken, add what this build offers to the lists, as a release does.
-        #[arg(long)]
-        write: bool,
-    },
+    /// Fail when something that the previous release documented has changed without a step in the changelog.
+    Compat,
     /// Start a PostgreSQL and a NATS server on loopback, and print their URLs or run a command with them.
     Services(charter_test_services::Arguments),
 }
@@ -104,11 +101,7 @@ fn run(task: Task) -> anyhow::Result<ExitCode> {
         Task::Asyncapi { check: false } => report("asyncapi", &asyncapi::write()?),
         Task::Manual { check: true } => report("manual", &manual::check()?),
         Task::Manual { check: false } => report("manual", &manual::write()?),
-        Task::Compat { write } => {
-            let faults = if write { compat::write()? } else { compat::check()? };
-            let interfaces_match = report("compat", &faults);
-            compat::run_other_tests(write && interfaces_match)? && interfaces_match
-        }
+        Task::Compat => report("compat", &compat::check()?),
         Task::Services(arguments) => return charter_test_services::run(&arguments),
     };
     Ok(if passed { ExitCode::SUCCESS } else { ExitCode::FAILURE })

@@ -3,7 +3,7 @@
 //! The schemas come from the registry. The schema of a frozen version is kept under `frozen/`, as last released.
 //! The registry's current schema may only add optional members to it.
 
-use crate::{compat::schema, tree::root};
+use crate::{frozen_schemas, tree::root};
 use anyhow::{Context, anyhow};
 use charter_events::schemas;
 use serde::{Deserialize, Serialize};
@@ -179,7 +179,7 @@ fn frozen_faults() -> anyhow::Result<Vec<String>> {
         match now.get(&file) {
             None => faults.push(format!("`{file}` is frozen and no longer in the registry")),
             Some(now) => {
-                let changes = schema::incompatible_changes(&frozen, now).into_iter();
+                let changes = frozen_schemas::incompatible_changes(&frozen, now).into_iter();
                 faults.extend(changes.map(|b| format!("`{file}` is frozen: {b}; make it the next version")));
             }
         }

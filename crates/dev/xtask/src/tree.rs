@@ -30,10 +30,19 @@ pub(crate) struct Tree {
 
 impl Tree {
     pub(crate) fn read() -> anyhow::Result<Self> {
+        Self::read_folder(&root())
+    }
+
+    pub(crate) fn read_folder(folder: &Path) -> anyhow::Result<Self> {
         let mut tree = Self::default();
-        tree.walk(&root(), "")?;
+        tree.walk(folder, "")?;
         tree.files.sort_by(|a, b| a.path.cmp(&b.path));
         Ok(tree)
+    }
+
+    pub(crate) fn text_of(&self, path: &str) -> anyhow::Result<&str> {
+        let file = self.files.iter().find(|file| file.path == path);
+        file.map(|file| file.text.as_str()).with_context(|| format!("`{path}` is missing"))
     }
 
     fn walk(&mut self, folder: &Path, prefix: &str) -> anyhow::Result<()> {

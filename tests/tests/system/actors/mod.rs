@@ -43,9 +43,6 @@ async fn run_every_case(mut fixture: Fixture) {
         flags::values_stay_out_of_the_log_and_secrets_out_of_the_bucket,
         flags::open_app_and_missing_class_are_warned_about,
         recovery::state_survives_kill_and_continues_on_the_other_node,
+        deletion::actor_is_deleted_with_or_without_its_node,
     );
-    // The node of release 0.2.0 can't delete.
-    if !charter_tests::companions_are_of_0_2() {
-        run!(deletion::actor_is_deleted_with_or_without_its_node);
-    }
 }

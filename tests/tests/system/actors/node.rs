@@ -73,10 +73,6 @@ impl Node {
 
     /// Waits until the log has all lines so far, which a thread writes. The line about SIGHUP comes after them.
     fn wait_for_log(&self) {
-        // The node of release 0.2.0 writes each line at once, and SIGHUP ends it.
-        if charter_tests::companions_are_of_0_2() {
-            return;
-        }
         let signals = || self.log().matches("SIGHUP is ignored").count();
         let before = signals();
         self.signal("HUP");

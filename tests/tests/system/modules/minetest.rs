@@ -29,7 +29,7 @@ pub(super) async fn use_every_route(fixture: &Fixture, olga: Caller, data: &Path
     let mut listed = fixture.call(&olga, "GET servers", Value::Null, 200).await;
     listed["items"][0].as_object_mut().unwrap().remove("permissions");
     let state = listed["items"][0].as_object_mut().unwrap().remove("state");
-    assert_eq!(state, (!charter_tests::companions_are_of_0_2()).then(|| json!("running")));
+    assert_eq!(state, Some(json!("running")));
     let node = if data == fixture.data() { "local" } else { "eu-1" };
     assert_eq!(
         listed["items"],

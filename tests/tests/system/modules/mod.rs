@@ -30,13 +30,8 @@ const LEASE: &str = "unsupervised_seconds = 120\n";
 /// Returns the lines of a `host.toml` whose games take the ports from this one on.
 fn host_settings_from(port: u16) -> String {
     let ports = format!("first_port = {port}\nlast_port = {}\n", port + 9);
-    if !charter_tests::companions_are_of_0_2() {
-        // A test that is killed cleans nothing up.
-        return ports + LEASE;
-    }
-    // An earlier build only looks for the game where Debian has it.
-    let game = charter_test_services::installed("minetestserver").unwrap();
-    format!("{ports}program = '{}'\n", game.display())
+    // A test that is killed cleans nothing up.
+    ports + LEASE
 }
 
 struct Fixture {
@@ -111,9 +106,7 @@ impl Fixture {
         let port = charter_test_services::free_port().unwrap();
         fs::write(fixture.data().join("host.toml"), host_settings_from(port)).unwrap();
         let olga = fixture.user("olga").await;
-        // The Minetest module of release 0.2.0 has no permission for Charter's own host.
-        let has_key = module == "minetest" && !charter_tests::companions_are_of_0_2();
-        let local = if has_key { " -p NAME.node.local" } else { "" };
+        let local = if module == "minetest" { " -p NAME.node.local" } else { "" };
         fixture.cli(&format!("grant allow olga -p NAME.server.create{local} --on global"));
         fixture.call(&olga, "POST servers", json!({"name": "survival"}), 201).await;
         fixture.fleet.catch_up().await.unwrap();

@@ -5,18 +5,16 @@
 //! Limits, such as a maximum length, are not part of it either: they can reject a request, but never change its
 //! meaning.
 
-use charter_testkit::Surface;
+use super::surface::{Break, Change, Surface};
+use crate::tree::Tree;
+use anyhow::Context;
+use charter_test_services::UpgradeStep;
 use serde_json::{Map, Value};
 use std::collections::BTreeSet;
 
-/// Members that only a request can set to null, although a response shares their schema. The tests of comparisons check
-/// that the item of a difference has no null.
-const NEVER_NULL: [&str; 4] = [
-    "POST /api/v1/comparisons 200.differences[].change.ceiling.binds",
-    "POST /api/v1/comparisons 200.differences[].change.ceiling.permissions",
-    "POST /api/v1/comparisons 200.differences[].change.group.members",
-    "POST /api/v1/comparisons 200.differences[].change.object.owner",
-];
+const DOCUMENT: &str = "crates/server/openapi.json";
+/// The beginning of most routes. The manual leaves it out, and a step that names it concerns every route.
+const PREFIX: &str = "/api/v1";
 
 /// Collects the interface from a document.
 struct Reader<'a> {
@@ -30,8 +28,29 @@ enum Sender {
     Server,
 }
 
-/// Returns the interface in a document.
-pub(super) fn surface(document: &Value) -> Surface {
+pub(super) fn surface(tree: &Tree) -> anyhow::Result<Surface> {
+    let document = serde_json::from_str(tree.text_of(DOCUMENT)?).context("parse the API's document")?;
+    Ok(surface_of(&document))
+}
+
+/// Whether a step names the route. For a part of a route, the step also has to name the member, parameter or value.
+pub(super) fn is_named(broken: &Break, step: &UpgradeStep) -> bool {
+    let mut words = broken.entry.splitn(3, ' ');
+    let route = words.by_ref().take(2).collect::<Vec<_>>().join(" ");
+    let is_this_route = |name: &String| without_names(name).replace(PREFIX, "") == route.replace(PREFIX, "");
+    let names_route = step.changed.iter().any(is_this_route);
+    if words.next().is_none() && broken.change == Change::Gone {
+        return names_route;
+    }
+    let names_part = |text: &str| {
+        let mut parts = text.rsplit([' ', '.']).map(|part| part.trim_end_matches("[]"));
+        parts.find(|part| *part != "*").is_some_and(|part| step.changes(part))
+    };
+    let names_trait = matches!(&broken.change, Change::Lacks(what) | Change::Demands(what) if names_part(what));
+    (names_route || step.changes(PREFIX)) && (names_part(&broken.entry) || names_trait)
+}
+
+fn surface_of(document: &Value) -> Surface {
     let mut reader = Reader { document, surface: Surface::default() };
     for (path, item) in members(document, "paths") {
         for (method, operation) in item.as_object().into_iter().flatten() {
@@ -145,7 +164,6 @@ impl<'a> Reader<'a> {
         for kind in types(&parts, sender) {
             match sender {
                 Sender::Client => self.surface.offer_with(name, &kind),
-                Sender::Server if kind == "null" && NEVER_NULL.contains(&name) => {}
                 Sender::Server => self.surface.demand(name, &kind),
             }
         }
@@ -266,7 +284,7 @@ POST /things/{} query limit: integer
 application/problem+json: !object, always code, application/problem+json
 application/problem+json.code: !string
 ";
-        assert_eq!(surface(&document()).to_string(), expected);
+        assert_eq!(surface_of(&document()).to_string(), expected);
     }
 
     #[test]
@@ -311,7 +329,7 @@ application/problem+json.code: !string
         let broken = |change: Change| {
             let mut later = document();
             change(&mut later);
-            surface(&document()).broken_by(&surface(&later), "")
+            surface_of(&document()).sentences_about(&surface_of(&later))
         };
         compatible.iter().for_each(|change| assert_eq!(broken(*change), Vec::<String>::new()));
         for (change, expected) in incompatible {

@@ -1,12 +1,12 @@
 //! The values of the Helm charts: what their schemas accept, and their defaults.
 
+use super::surface::{Break, Surface};
 use crate::tree::Tree;
 use anyhow::Context;
-use charter_testkit::Surface;
+use charter_test_services::UpgradeStep;
 use serde_json::Value;
 
-/// The keywords of a schema that refuse values. Their limit is part of the demand, so even a wider limit is reported:
-/// if it accepts all that the earlier one did, correct the line in the list.
+/// The keywords of a schema that refuse values. Their limit is part of the demand, so even a wider limit is reported.
 const LIMITS: &[&str] = &[
     "minimum",
     "maximum",
@@ -19,25 +19,31 @@ const LIMITS: &[&str] = &[
     "minProperties",
 ];
 
-/// Returns the values of the chart in a folder.
-pub(super) fn surface(tree: &Tree, folder: &str) -> anyhow::Result<Surface> {
-    let read = |name: &str| {
-        let path = format!("{folder}/{name}");
-        let file = tree.files.iter().find(|file| file.path == path);
-        file.map(|file| file.text.as_str()).with_context(|| format!("`{path}` is missing"))
-    };
-    let schema = serde_json::from_str(read("values.schema.json")?)
-        .with_context(|| format!("parse the schema of `{folder}`"))?;
-    let defaults = charter_yaml::read(read("values.yaml")?, |_| true)
-        .with_context(|| format!("parse the values of `{folder}`"))?;
-    describe(&schema, &defaults)
+/// Returns the values of all charts. Each entry begins with the name of its chart, wherever the chart's folder is.
+pub(super) fn surface(tree: &Tree) -> anyhow::Result<Surface> {
+    let mut surface = Surface::default();
+    for folder in tree.files.iter().filter_map(|file| file.path.strip_suffix("/values.schema.json")) {
+        let read_yaml = |name: &str| -> anyhow::Result<Value> {
+            let path = format!("{folder}/{name}");
+            charter_yaml::read(tree.text_of(&path)?, |_| true).with_context(|| format!("parse `{path}`"))
+        };
+        let chart = read_yaml("Chart.yaml")?;
+        let name = chart.get("name").and_then(Value::as_str).context("a chart has no name")?;
+        let schema = serde_json::from_str(tree.text_of(&format!("{folder}/values.schema.json"))?)
+            .with_context(|| format!("parse the schema of `{folder}`"))?;
+        add_chart(&mut surface, name, &schema, &read_yaml("values.yaml")?)?;
+    }
+    Ok(surface)
 }
 
-fn describe(schema: &Value, defaults: &Value) -> anyhow::Result<Surface> {
-    let mut surface = Surface::default();
-    add_schema(&mut surface, schema, "values", schema)?;
-    add_defaults(&mut surface, "values", defaults);
-    Ok(surface)
+/// Whether a step names the value, in the form `backups.place`.
+pub(super) fn is_named(broken: &Break, step: &UpgradeStep) -> bool {
+    broken.entry.split_once('.').is_some_and(|(_, value)| step.changes(value))
+}
+
+fn add_chart(surface: &mut Surface, name: &str, schema: &Value, defaults: &Value) -> anyhow::Result<()> {
+    add_defaults(surface, name, defaults);
+    add_schema(surface, schema, name, schema)
 }
 
 fn add_schema(surface: &mut Surface, root: &Value, path: &str, schema: &Value) -> anyhow::Result<()> {
@@ -101,10 +107,12 @@ mod tests {
     fn breaks(members: &Value, defaults: &Value) -> Vec<String> {
         let chart = |members: &Value, defaults: &Value| {
             let schema = json!({"properties": members, "definitions": {"count": {"type": "integer"}}});
-            describe(&schema, defaults).unwrap()
+            let mut surface = Surface::default();
+            add_chart(&mut surface, "values", &schema, defaults).unwrap();
+            surface
         };
         let earlier = chart(&json!({"replicas": {"$ref": "#/definitions/count"}}), &json!({"replicas": 2}));
-        earlier.broken_by(&chart(members, defaults), "releases set it")
+        earlier.sentences_about(&chart(members, defaults))
     }
 
     #[test]
@@ -117,15 +125,15 @@ mod tests {
     fn renamed_or_narrowed_value_and_changed_default_are_reported() {
         assert_eq!(
             breaks(&json!({"servers": {"type": "integer"}}), &json!({"servers": 2})),
-            ["`values.replicas` is gone: releases set it"]
+            ["`values.replicas` is gone"]
         );
         assert_eq!(
             breaks(&json!({"replicas": {"type": "integer", "minimum": 1}}), &json!({"replicas": 2})),
-            ["`values.replicas` newly demands `minimum 1`: releases set it"]
+            ["`values.replicas` newly demands `minimum 1`"]
         );
         assert_eq!(
             breaks(&json!({"replicas": {"type": "integer"}}), &json!({"replicas": 3})),
-            ["`values.replicas` no longer has `default 2`: releases set it"]
+            ["`values.replicas` no longer has `default 2`"]
         );
     }
 }

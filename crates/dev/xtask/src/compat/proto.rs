@@ -1,9 +1,9 @@
 //! The interface in the `.proto` files: messages, their fields, enums and methods. Must not know what they are for.
 
+use super::surface::Surface;
 use super::tokens::{Statement, joined, statements};
 use crate::tree::Tree;
 use anyhow::{Context, bail};
-use charter_testkit::Surface;
 
 /// Returns the interface of all protocols.
 pub(super) fn surface(tree: &Tree) -> anyhow::Result<Surface> {
@@ -104,7 +104,7 @@ mod tests {
 
     fn breaks(before: &str, after: &str) -> Vec<String> {
         assert!(FILE.contains(before), "{before}");
-        surface_of(FILE).broken_by(&surface_of(&FILE.replace(before, after)), "peers fail")
+        surface_of(FILE).sentences_about(&surface_of(&FILE.replace(before, after)))
     }
 
     #[test]

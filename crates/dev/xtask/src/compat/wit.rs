@@ -3,10 +3,10 @@
 //! A component only links if every type that it uses is exactly the same. So a type is described as a whole, and can't
 //! even gain a member. A world may gain imports, but no exports, which earlier components lack.
 
+use super::surface::Surface;
 use super::tokens::{Statement, joined, statements};
 use crate::tree::Tree;
 use anyhow::{Context, bail};
-use charter_testkit::Surface;
 
 /// Returns the interface of all WIT files.
 pub(super) fn surface(tree: &Tree) -> anyhow::Result<Surface> {
@@ -75,7 +75,7 @@ mod tests {
 
     fn breaks(before: &str, after: &str) -> Vec<String> {
         assert!(FILE.contains(before), "{before}");
-        surface_of(FILE).broken_by(&surface_of(&FILE.replace(before, after)), "actors fail")
+        surface_of(FILE).sentences_about(&surface_of(&FILE.replace(before, after)))
     }
 
     #[test]

@@ -1,7 +1,8 @@
 //! The page of error codes. Its tables of responses are generated from the declared codes. The rows of warnings, of the
 //! reasons against an undo and of the libraries are written by hand, and compared with the source here.
 
-use crate::{compat::codes, tree::Tree};
+use super::codes;
+use crate::tree::Tree;
 use charter_commands::REFUSALS;
 use charter_http::ErrorCode;
 use charter_server::FEATURES;
@@ -52,8 +53,7 @@ pub(super) fn check(tree: &Tree, page: &str) -> Vec<String> {
     let mut used: BTreeSet<_> = codes::literals(tree, codes::FOLDERS).collect();
     used.extend(declared_and_used(tree));
     used.extend(REFUSALS.iter().map(|code| code.as_str()));
-    let mut required = promised(tree);
-    required.extend(codes::sources(tree, codes::FOLDERS).flat_map(returned_with_a_status));
+    let required: BTreeSet<_> = codes::sources(tree, codes::FOLDERS).flat_map(returned_with_a_status).collect();
     let missing = required.difference(&documented).map(|code| format!("`{PAGE}` lacks `{code}`"));
     let unused = documented.difference(&used).map(|code| format!("`{PAGE}` has the unused `{code}`"));
     missing.chain(unused).collect()
@@ -64,13 +64,6 @@ fn documented(page: &str) -> BTreeSet<&str> {
     let rows = page.lines().filter_map(|line| line.strip_prefix('|')?.strip_suffix('|'));
     let cells = rows.filter_map(|row| row.rsplit('|').nth(1));
     cells.flat_map(|cell| cell.split('`').skip(1).step_by(2)).collect()
-}
-
-/// Returns the codes of earlier builds.
-fn promised(tree: &Tree) -> BTreeSet<&str> {
-    let list = format!("{}/codes.txt", charter_testkit::promises::FOLDER);
-    let lines = tree.files.iter().filter(|file| file.path == list).flat_map(|file| file.text.lines());
-    lines.filter_map(|line| line.split(':').next()).filter(|text| codes::is_code(text)).collect()
 }
 
 /// Returns the literals that follow an HTTP status. A code that gets its status elsewhere is not found.
@@ -109,10 +102,7 @@ mod tests {
     fn missing_and_unused_codes_are_reported() {
         let file = |path: &str, text: &str| File { path: path.to_owned(), text: text.to_owned() };
         let source = r#"f(StatusCode::GONE, "gone"); f(409, "busy"); f(503, "slow"); f(7, "field"); "old""#;
-        let files = vec![
-            file("crates/modules/agent/src/connection.rs", source),
-            file("tests/compat/offered/codes.txt", "# Codes: all\nold: Conflict\n"),
-        ];
+        let files = vec![file("crates/modules/agent/src/connection.rs", source)];
         let tree = Tree { files, ..Tree::default() };
         let complete = "| 410 | `gone` | see `field` |\n| `busy`, `slow`, `old` | wait |\n";
         assert_eq!(check(&tree, complete), Vec::<String>::new());
@@ -121,7 +111,6 @@ mod tests {
             [
                 "`docs/reference/errors.md` lacks `busy`",
                 "`docs/reference/errors.md` lacks `gone`",
-                "`docs/reference/errors.md` lacks `old`",
                 "`docs/reference/errors.md` lacks `slow`",
                 "`docs/reference/errors.md` has the unused `invented`",
             ]

@@ -2,6 +2,7 @@
 //!
 //! A generated table stands between two comments in its page. The text around it is written by hand.
 
+mod codes;
 mod errors;
 mod events;
 mod limits;

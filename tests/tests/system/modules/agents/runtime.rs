@@ -62,13 +62,11 @@ async fn game_runs_its_mod_within_limits_and_is_restarted_as_its_policy_says() {
     let before = game();
     signal(fixture.processes("charter-runtime-minetest")[0], "KILL").unwrap();
     fixture.until_game_answers().await;
-    assert_eq!(game() == before, !charter_tests::companions_are_of_0_2());
+    assert_eq!(game(), before);
     node.change_settings(|settings| settings.replace(LEASE, "unsupervised_seconds = 0\n"));
 
-    // SIGHUP would end the agent without saving the world, and does so to the agent of release 0.2.0.
-    if !charter_tests::companions_are_of_0_2() {
-        signal(node.process.as_ref().unwrap().id(), "HUP").unwrap();
-    }
+    // SIGHUP would end the agent without saving the world.
+    signal(node.process.as_ref().unwrap().id(), "HUP").unwrap();
     assert!(node.end("TERM"));
     let folder = fs::read_dir(node.data().join("servers")).unwrap().next().unwrap().unwrap().path();
     assert!(fs::read_to_string(folder.join("log")).unwrap().contains("the world is saved"));
