@@ -11,8 +11,15 @@ use std::{
     path::{Path, PathBuf},
 };
 
-const ALWAYS: [&str; 6] =
-    ["docs", "README.md", "CHANGELOG.md", "SECURITY.md", "ARCHITECTURE.md", "CONTRIBUTING.md", "crates/server/openapi.json"];
+const ALWAYS: [&str; 7] = [
+    "docs",
+    "README.md",
+    "CHANGELOG.md",
+    "SECURITY.md",
+    "ARCHITECTURE.md",
+    "CONTRIBUTING.md",
+    "crates/server/openapi.json",
+];
 /// The pages in these folders are written for users, so the files that they link to belong to the site.
 const FOR_USERS: [&str; 3] = ["docs", "sdks", "examples"];
 /// Rust is left out, so that a change of the code does not compile the manual again.

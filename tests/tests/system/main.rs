@@ -37,7 +37,6 @@ mod instructions;
 mod keys;
 #[cfg(test)]
 mod kubernetes;
-mod links_page;
 #[cfg(test)]
 mod list_filter;
 mod lost_events;

@@ -25,7 +25,8 @@ fn fault_of(example: &Example, output: &str, steps: &[UpgradeStep]) -> Option<St
         return Some(format!("`{command}` ends with another exit code:\n{output}"));
     }
     let printed = members(output);
-    let is_lacking = |member: &&str| !printed.contains(member) && !steps.iter().any(|step| step.changes(member));
+    let is_lacking =
+        |member: &&str| !printed.contains(member) && !steps.iter().any(|step| step.changes(member));
     let lacking = members(&example.output).into_iter().find(is_lacking)?;
     Some(format!("`{command}` no longer prints the member `{lacking}`:\n{output}"))
 }
@@ -70,5 +71,7 @@ fn other_exit_code_and_lacking_member_are_faults() {
     assert_eq!(fault_of(&example, "{\"why\":2,\"more\":3,\"allowed\":false}", &[]), None);
     assert_eq!(fault_of(&example, "{\"allowed\":true}", &steps), None);
     assert!(fault_of(&example, "{\"allowed\":true}", &[]).unwrap().contains("the member `why`"));
-    assert!(fault_of(&example, &format!("{}[exit 2]", example.output), &steps).unwrap().contains("exit code"));
+    assert!(
+        fault_of(&example, &format!("{}[exit 2]", example.output), &steps).unwrap().contains("exit code")
+    );
 }

@@ -34,9 +34,8 @@ fn lines(text: &str) -> Vec<Line<'_>> {
                 inside = !inside;
                 found.push(Line::Text(line));
             }
-            (true, line) => {
-                found.push(line.strip_prefix("$ ").map(str::to_owned).map_or(Line::Output(line), Line::Command))
-            }
+            (true, line) => found
+                .push(line.strip_prefix("$ ").map(str::to_owned).map_or(Line::Output(line), Line::Command)),
             (false, line) => found.push(Line::Text(line)),
         }
     }

@@ -22,7 +22,8 @@ impl UpgradeStep {
     /// # Errors
     /// Fails if the changelog can't be read.
     pub fn read_all() -> anyhow::Result<Vec<Self>> {
-        let changelog = std::fs::read_to_string(checkout().join("CHANGELOG.md")).context("read the changelog")?;
+        let changelog =
+            std::fs::read_to_string(checkout().join("CHANGELOG.md")).context("read the changelog")?;
         Ok(Self::parse_all(&changelog))
     }
 
@@ -31,7 +32,8 @@ impl UpgradeStep {
         let newest_release = changelog.split("\n## ").nth(1).unwrap_or_default();
         let sections = newest_release.split("\n###").filter_map(|section| section.split_once(INSTRUCTIONS));
         let with_instructions = sections.filter(|(_, instructions)| !instructions.trim().is_empty());
-        let step = |(change, instructions)| Self { changed: code_in(change), instructed: code_in(instructions) };
+        let step =
+            |(change, instructions)| Self { changed: code_in(change), instructed: code_in(instructions) };
         with_instructions.map(step).collect()
     }
 

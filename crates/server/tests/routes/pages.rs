@@ -26,18 +26,13 @@ async fn compressed(api: &Api, path: &str) -> Vec<u8> {
 #[tokio::test]
 async fn page_loads_only_own_assets_and_is_not_cached() {
     let api = Api::new().await;
-    for path in PAGES.into_iter().chain(["/assets/links.js", "/assets/links.css"]) {
+    for path in PAGES {
         let reply = api.call("GET", path).send().await.ok(200);
         let policy = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; \
                       connect-src 'self'; form-action 'none'; frame-ancestors 'none'; base-uri 'none'";
-        let kind = match path.rsplit('.').next() {
-            Some("js") => "text/javascript; charset=utf-8",
-            Some("css") => "text/css; charset=utf-8",
-            _ => "text/html; charset=utf-8",
-        };
         for (name, value) in [
             ("content-security-policy", policy),
-            ("content-type", kind),
+            ("content-type", "text/html; charset=utf-8"),
             ("referrer-policy", "no-referrer"),
             ("cache-control", "no-store"),
             ("x-content-type-options", "nosniff"),

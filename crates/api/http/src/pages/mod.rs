@@ -73,27 +73,9 @@ pub(crate) async fn asset(PublicRequest(request): PublicRequest) -> Result<Respo
     })
 }
 
-/// Returns the script of the link pages of earlier builds, whose servers still send these pages during an upgrade.
-#[describe(operation_id = "pages_script", tag = "pages",
-    responses((status = 200, description = "The script", body = String, content_type = "text/javascript")))]
-pub(crate) async fn script(_: PublicRequest) -> Response {
-    static_file("text/javascript; charset=utf-8", include_bytes!("links.js"))
-}
-
-/// Returns the stylesheet of the link pages of earlier builds.
-#[describe(operation_id = "pages_style", tag = "pages",
-    responses((status = 200, description = "The stylesheet", body = String, content_type = "text/css")))]
-pub(crate) async fn style(_: PublicRequest) -> Response {
-    static_file("text/css; charset=utf-8", include_bytes!("links.css"))
-}
-
+/// Returns the page. `middleware::request` adds the headers that every response has.
 fn page() -> Response {
-    static_file(PAGE.content_type, PAGE.plain)
-}
-
-/// Returns a static file. `middleware::request` adds the headers that every response has.
-fn static_file(content_type: &'static str, bytes: &'static [u8]) -> Response {
-    ([(header::CONTENT_TYPE, content_type), (header::CONTENT_SECURITY_POLICY, PAGE_CSP)], bytes)
+    ([(header::CONTENT_TYPE, PAGE.content_type), (header::CONTENT_SECURITY_POLICY, PAGE_CSP)], PAGE.plain)
         .into_response()
 }
 

@@ -59,8 +59,6 @@ pub(crate) static ROUTES: &[Route] = routes! {
     read   GET    "/invitation", Public, [], pages::invitation;
     read   GET    "/reset-password", Public, [], pages::reset_password;
     read   GET    "/assets/{file}", Public, [], pages::asset;
-    read   GET    "/assets/links.js", Public, [], pages::script;
-    read   GET    "/assets/links.css", Public, [], pages::style;
 
     read   GET    "/api/v1/objects", SignedIn,
            [LIMIT, CURSOR, search::TEXT, search::SORT_OBJECTS, search::TYPE, search::PARENT, search::OWNER,

@@ -46,7 +46,8 @@ pub(super) fn is_named(broken: &Break, step: &UpgradeStep) -> bool {
         let mut parts = text.rsplit([' ', '.']).map(|part| part.trim_end_matches("[]"));
         parts.find(|part| *part != "*").is_some_and(|part| step.changes(part))
     };
-    let names_trait = matches!(&broken.change, Change::Lacks(what) | Change::Demands(what) if names_part(what));
+    let names_trait =
+        matches!(&broken.change, Change::Lacks(what) | Change::Demands(what) if names_part(what));
     (names_route || step.changes(PREFIX)) && (names_part(&broken.entry) || names_trait)
 }
 

@@ -20,7 +20,9 @@ pub(super) fn surface(tree: &Tree) -> anyhow::Result<Surface> {
             // Only a required flag has its name in the line of usage.
             let required = usage.split(' ').filter(|word| word.starts_with("--"));
             required.for_each(|flag| surface.demand(command, flag));
-        } else if let Some((spellings, help)) = line.strip_prefix("- ").and_then(|item| item.split_once("`: ")) {
+        } else if let Some((spellings, help)) =
+            line.strip_prefix("- ").and_then(|item| item.split_once("`: "))
+        {
             let flags = spellings.split(['`', ' ', '[']).filter(|word| word.starts_with('-'));
             flags.for_each(|flag| add_flag(&mut surface, &format!("{command} {flag}"), help));
         }

@@ -59,7 +59,9 @@ fn faults(previous: &Tree, now: &Tree, steps: &[UpgradeStep]) -> anyhow::Result<
             match is_named {
                 Some(is_named) if steps.iter().any(|step| is_named(&broken, step)) => {}
                 Some(_) => faults.push(format!("{broken}, and no upgrade step of `CHANGELOG.md` names that")),
-                None => faults.push(format!("{broken}, so modules or actors that users have stored would fail")),
+                None => {
+                    faults.push(format!("{broken}, so modules or actors that users have stored would fail"))
+                }
             }
         }
     }

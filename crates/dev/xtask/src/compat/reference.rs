@@ -42,7 +42,8 @@ fn add_row(surface: &mut Surface, section: &str, headings: &[&str], cells: &[&st
     for name in code_in(names) {
         // A metric may be shown with its labels, and the section of a column is named after its table.
         let name = name.split('{').next().unwrap_or(name);
-        let entry = if kind == "column" { format!("{kind} {section}.{name}") } else { format!("{kind} {name}") };
+        let entry =
+            if kind == "column" { format!("{kind} {section}.{name}") } else { format!("{kind} {name}") };
         surface.offer(&entry);
         for (heading, cell) in columns().filter(|(heading, _)| TRAITS.contains(heading)) {
             let values = if cell.contains('`') { code_in(cell).collect() } else { vec![cell] };

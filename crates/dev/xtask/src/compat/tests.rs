@@ -88,7 +88,9 @@ fn with_replacement(tree: &Tree, path: &str, text: &str, replacement: &str) -> T
 }
 
 fn steps(change: &str, instructions: &str) -> Vec<UpgradeStep> {
-    UpgradeStep::parse_all(&format!("\n## Next\n\n#### A break\n\n{change}\n\n**What to do:** {instructions}"))
+    UpgradeStep::parse_all(&format!(
+        "\n## Next\n\n#### A break\n\n{change}\n\n**What to do:** {instructions}"
+    ))
 }
 
 #[test]

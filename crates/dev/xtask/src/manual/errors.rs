@@ -53,7 +53,8 @@ pub(super) fn check(tree: &Tree, page: &str) -> Vec<String> {
     let mut used: BTreeSet<_> = codes::literals(tree, codes::FOLDERS).collect();
     used.extend(declared_and_used(tree));
     used.extend(REFUSALS.iter().map(|code| code.as_str()));
-    let required: BTreeSet<_> = codes::sources(tree, codes::FOLDERS).flat_map(returned_with_a_status).collect();
+    let required: BTreeSet<_> =
+        codes::sources(tree, codes::FOLDERS).flat_map(returned_with_a_status).collect();
     let missing = required.difference(&documented).map(|code| format!("`{PAGE}` lacks `{code}`"));
     let unused = documented.difference(&used).map(|code| format!("`{PAGE}` has the unused `{code}`"));
     missing.chain(unused).collect()
