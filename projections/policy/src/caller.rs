@@ -101,16 +101,4 @@ impl Caller {
     pub fn token_allows(&self, key: &PermissionKey) -> bool {
         self.token_permissions().is_none_or(|patterns| patterns.iter().any(|pattern| pattern.matches(key)))
     }
-
-    /// The former name of [`Caller::token_permissions`].
-    #[deprecated(note = "renamed to `token_permissions`")]
-    pub fn ceiling(&self) -> Option<&[Pattern]> {
-        self.token_permissions()
-    }
-
-    /// The former name of [`Caller::token_allows`].
-    #[deprecated(note = "renamed to `token_allows`")]
-    pub fn reaches(&self, key: &PermissionKey) -> bool {
-        self.token_allows(key)
-    }
 }

@@ -48,7 +48,6 @@ pub use list_filter::{ContainerFilter, FILTER_IDS_MAX, FilterError, FilterQuery,
 pub use lookups::{
     approvals::{Approval, RequestKind},
     built_in_groups::BuiltInGroup,
-    credential_makers::{AccountCredential, CredentialMadeByOther, CredentialMaker, MakerLimit},
     escalations::{escalation_grant, potential_grants},
     integration_types::long_type_name,
     listed_objects::ListedObject,
@@ -158,14 +157,6 @@ impl Policy {
         self.installation.as_ref()
     }
 }
-
-/// The former name of [`DecisionReason`].
-#[deprecated(note = "renamed to `DecisionReason`")]
-pub type Because = DecisionReason;
-
-/// The former name of [`AllowedUser`].
-#[deprecated(note = "renamed to `AllowedUser`")]
-pub type Holder = AllowedUser;
 
 /// The version of the code that folds events: the package version, and a hash of its sources. Another build may fold
 /// differently, so its snapshots are not read.

@@ -98,13 +98,6 @@ impl Decision {
             ..self
         }
     }
-
-    /// The former name of [`Decision::restricted_to_token`].
-    #[deprecated(note = "renamed to `restricted_to_token`")]
-    #[must_use]
-    pub fn as_called(self, caller: &Caller, key: &PermissionKey) -> Self {
-        self.restricted_to_token(caller, key)
-    }
 }
 
 /// The state of one key at one scope, as interfaces show it.
@@ -144,13 +137,6 @@ impl EffectiveEntry {
     pub fn restricted_to_token(self, caller: &Caller) -> Self {
         let decision = self.decision.restricted_to_token(caller, &self.key);
         Self::new(self.key, decision)
-    }
-
-    /// The former name of [`EffectiveEntry::restricted_to_token`].
-    #[deprecated(note = "renamed to `restricted_to_token`")]
-    #[must_use]
-    pub fn as_called(self, caller: &Caller) -> Self {
-        self.restricted_to_token(caller)
     }
 }
 

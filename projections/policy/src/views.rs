@@ -101,8 +101,7 @@ pub struct ObjectView<'a> {
     pub owner: Option<UserId>,
     /// Whether the object inherits the grants of the folders above it.
     pub inherits: bool,
-    /// The earlier name of [`ObjectView::is_container`]. It is true for every container, and not only for a folder.
-    pub is_folder: bool,
+    pub(crate) is_container: bool,
     /// When the object was created.
     pub created_at: Timestamp,
     /// The last event that changed the object.
@@ -157,12 +156,6 @@ impl GrantView<'_> {
     /// Whether the grant is active at a time: `not_before <= now < expires_at`.
     pub fn is_active(&self, now: Timestamp) -> bool {
         self.not_before.is_none_or(|begin| begin <= now) && !self.has_ended(now)
-    }
-
-    /// The former name of [`GrantView::is_active`].
-    #[deprecated(note = "renamed to `is_active`")]
-    pub fn is_live(&self, now: Timestamp) -> bool {
-        self.is_active(now)
     }
 
     /// Whether the grant has ended.

@@ -130,12 +130,6 @@ impl BusError {
         matches!(self, Self::Away { .. })
     }
 
-    /// Returns whether no server answered.
-    #[deprecated(note = "use `is_unreachable`")]
-    pub const fn is_away(&self) -> bool {
-        self.is_unreachable()
-    }
-
     /// Returns a stable code for logs and metrics.
     pub const fn code(&self) -> &'static str {
         match self {

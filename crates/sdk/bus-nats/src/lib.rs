@@ -61,10 +61,3 @@ pub use feed_subject::{FeedMessage, FeedSubject, FeedSubjectName, InvalidFeedSub
 pub use message::{message_id, stream_name, subject, subjects};
 pub use publisher::{Publisher, PublisherOptions};
 pub use state::StreamState;
-
-/// The former name of [`EventSource`]. A re-export, so that implementations of the old name still compile.
-pub use consumer::EventSource as Reread;
-
-/// The former name of [`EventDoc`].
-#[deprecated(note = "use `EventDoc`")]
-pub type Documented = EventDoc;

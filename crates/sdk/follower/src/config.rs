@@ -17,9 +17,6 @@ pub struct FollowerConfig {
     pub nats: Option<NatsConfig>,
     /// A directory for snapshots, used by this follower only. With `None`, each start reads the whole log.
     pub snapshot_dir: Option<PathBuf>,
-    /// The former name of `snapshot_dir`, which takes precedence.
-    #[deprecated(note = "use `snapshot_dir`")]
-    pub folder: Option<PathBuf>,
     /// A snapshot is written after this many events, and on shutdown.
     pub snapshot_every_events: u64,
     /// The timeout of a request.
@@ -42,14 +39,12 @@ pub struct FollowerConfig {
 
 impl FollowerConfig {
     /// Creates a configuration with the defaults.
-    #[expect(deprecated, reason = "the former field is still set")]
     pub fn new(server: impl Into<String>, token: Token) -> Self {
         Self {
             server: server.into(),
             token,
             nats: None,
             snapshot_dir: None,
-            folder: None,
             snapshot_every_events: 50_000,
             request_timeout: Duration::from_secs(30),
             silence_max: Duration::from_secs(45),
@@ -58,14 +53,6 @@ impl FollowerConfig {
             retry_first: Duration::from_millis(250),
             retry_max: Duration::from_secs(30),
         }
-    }
-
-    /// Takes over the value of the deprecated `folder`.
-    #[expect(deprecated, reason = "the former field still works")]
-    pub(crate) fn with_former_fields(mut self) -> Self {
-        let folder = self.folder.take();
-        self.snapshot_dir = self.snapshot_dir.or(folder);
-        self
     }
 }
 

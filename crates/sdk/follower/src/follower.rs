@@ -52,7 +52,6 @@ impl Follower {
     /// [`FollowerError`] for an invalid address or token, an unreachable server, or a log that can't be applied. After
     /// the start, errors are reported in [`Follower::status`] instead, and all but a permanent stop are retried.
     pub async fn start(config: FollowerConfig) -> Result<Self, FollowerError> {
-        let config = config.with_former_fields();
         let api = Api::new(&config)?;
         let (head, _) = api.head(config.request_timeout).await?;
         let snapshot = match &config.snapshot_dir {
@@ -124,15 +123,6 @@ impl Follower {
         wait: Duration,
     ) -> Result<Arc<Policy>, VersionWaitError> {
         self.replica.wait_for_version(version, wait).await
-    }
-
-    /// Waits until the policy has reached a version.
-    ///
-    /// # Errors
-    /// As [`Follower::wait_for_version`].
-    #[deprecated(note = "use `wait_for_version`")]
-    pub async fn at_least(&self, version: Offset, wait: Duration) -> Result<Arc<Policy>, VersionWaitError> {
-        self.wait_for_version(version, wait).await
     }
 
     /// Checks a permission at the current version, which the decision names. Unknown users, permissions and objects are

@@ -89,15 +89,3 @@ pub use error::{FollowerError, StaleError, StoppedError, VersionWaitError};
 pub use event_source::HttpSource;
 pub use follower::Follower;
 pub use status::{Source, Status};
-
-/// The former name of [`StoppedError`].
-#[deprecated(note = "use `StoppedError`")]
-pub type Stopped = StoppedError;
-
-/// The former name of [`StaleError`].
-#[deprecated(note = "use `StaleError`")]
-pub type NotFresh = StaleError;
-
-/// The former name of [`VersionWaitError`].
-#[deprecated(note = "use `VersionWaitError`")]
-pub type NotReached = VersionWaitError;

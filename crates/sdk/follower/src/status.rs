@@ -53,12 +53,6 @@ pub struct Status {
     pub last_error: Option<String>,
     /// Why the follower has stopped permanently.
     pub stopped: Option<StoppedError>,
-    /// The same as `last_contact`.
-    #[deprecated(note = "use `last_contact`")]
-    pub heard_ago: Duration,
-    /// The same as `last_error`.
-    #[deprecated(note = "use `last_error`")]
-    pub trouble: Option<String>,
 }
 
 /// The connection state that [`Status`] is derived from.
@@ -94,7 +88,6 @@ impl StatusTracker {
         }
     }
 
-    #[expect(deprecated, reason = "the former fields are still set")]
     pub(crate) fn status(&self, head: Head, age: Duration, stopped: Option<StoppedError>) -> Status {
         let error = self.error.as_ref().or(self.check_error.as_ref()).or(self.stream_error.as_ref());
         Status {
@@ -111,8 +104,6 @@ impl StatusTracker {
             gaps: self.own_gaps.saturating_add(self.stream_gaps),
             last_error: error.cloned(),
             stopped,
-            heard_ago: self.last_contact.elapsed(),
-            trouble: error.cloned(),
         }
     }
 }

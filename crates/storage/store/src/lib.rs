@@ -67,10 +67,6 @@ pub use tables::{
     RowPage, TABLE_CHANGES_MAX, TABLE_ROWS_MAX, TABLE_TEXT_BYTES_MAX, TableFault, TableStore,
 };
 
-/// The former name of [`FaultKind`].
-#[deprecated = "renamed to `FaultKind`"]
-pub type What = FaultKind;
-
 /// A complete store as one object, for `Arc<dyn Store>`.
 pub trait Store: LogStore + SecretStore + SnapshotStore + ServerStore + SecretExport + TableStore {}
 

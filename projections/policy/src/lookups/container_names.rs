@@ -7,7 +7,7 @@ use charter_events::{ExternalId, ObjectId, names::FOLDER, reference::parse_id};
 impl ObjectView<'_> {
     /// Whether the object holds other objects: it is a folder, or has a container type.
     pub const fn is_container(&self) -> bool {
-        self.is_folder
+        self.is_container
     }
 
     /// Whether the object is a container other than a folder.

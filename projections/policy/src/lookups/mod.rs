@@ -8,7 +8,6 @@ mod catalog;
 mod ceilings;
 mod clusters;
 mod container_names;
-pub(crate) mod credential_makers;
 pub(crate) mod escalations;
 mod grants;
 mod integration_names;

@@ -198,7 +198,7 @@ impl Policy {
             parent: node.parent.to_option().map(|parent| self.object_id(parent)),
             owner: facts.owner.to_option().map(|owner| self.user_id(owner)),
             inherits: node.inherits,
-            is_folder: node.is_container(),
+            is_container: node.is_container(),
             created_at: facts.created_at,
             changed_at: facts.changed_at,
             owner_grant: facts.owner_grant.to_option().map(|grant| self.grant_id(grant)),

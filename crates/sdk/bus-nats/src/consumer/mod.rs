@@ -184,47 +184,6 @@ impl Consumer {
         }
     }
 
-    /// Creates a consumer.
-    ///
-    /// # Errors
-    /// None.
-    #[deprecated(note = "use `Consumer::new`")]
-    pub async fn open(bus: &Bus, at: Position, reread: Arc<dyn EventSource>) -> Result<Self, ConsumerError> {
-        Ok(Self::new(bus, at, reread))
-    }
-
-    /// Creates a consumer with other options.
-    #[deprecated(note = "use `Consumer::new` and `Consumer::with_options`")]
-    pub fn open_with(
-        bus: &Bus,
-        at: Position,
-        reread: Arc<dyn EventSource>,
-        options: ConsumerOptions,
-    ) -> Self {
-        Self::new(bus, at, reread).with_options(options)
-    }
-
-    /// Returns the last error.
-    #[deprecated(note = "use `last_error`")]
-    pub fn trouble(&self) -> Option<&str> {
-        self.last_error()
-    }
-
-    /// Returns for how long the stream has not been read.
-    #[deprecated(note = "use `disconnected_for`")]
-    pub fn away_for(&self) -> Option<Duration> {
-        self.disconnected_for()
-    }
-
-    /// Waits for the next events.
-    ///
-    /// # Errors
-    /// As [`Consumer::next_batch`].
-    #[deprecated(note = "use `next_batch`")]
-    pub async fn next(&mut self) -> Result<Vec<StoredEvent>, ConsumerError> {
-        self.next_batch().await
-    }
-
     /// Starts to read the source after the position. If the event at the position must be confirmed, it is read too.
     fn start_source_read(&mut self) {
         let source = self.source.clone();

@@ -4,8 +4,8 @@ use super::RemainingAccess;
 use crate::features::feature::as_entries;
 use charter_events::{
     AccessReviewAnswered, AccessReviewEvent, AccessReviewId, AccessReviewSettled, AccessReviewStarted,
-    AccessReviewTermsSet, CeilingSet, EventMeta, GroupId, Offset, Pattern, ReviewItem, ReviewedAccess,
-    ReviewedMembership, RoleId, Timestamp, UserId,
+    AccessReviewTermsSet, CeilingSet, EventMeta, GroupId, Offset, Pattern, ReviewItem, ReviewedMembership,
+    RoleId, Timestamp, UserId,
 };
 use imbl::OrdMap;
 use serde::{Deserialize, Serialize};
@@ -349,16 +349,6 @@ impl AccessReview {
     /// Returns the items without an outcome. Their access may have ended meanwhile.
     pub fn unanswered(&self) -> impl Iterator<Item = &ReviewItem> {
         self.items.iter().filter(|item| !self.outcomes.contains_key(&item.number))
-    }
-
-    /// Whether a membership is one of its items.
-    #[deprecated(note = "search `AccessReview::items` for the membership")]
-    pub fn lists_membership(&self, membership: ReviewedMembership) -> bool {
-        let order = |item: &ReviewItem| match item.access {
-            ReviewedAccess::Membership(listed) => Some(listed),
-            ReviewedAccess::Grant(_) | ReviewedAccess::Eligibility(_) => None,
-        };
-        self.items.binary_search_by_key(&Some(membership), order).is_ok()
     }
 
     /// Returns the `step` of its next event.
