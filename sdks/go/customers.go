@@ -152,7 +152,7 @@ func (c *Client) nextRemoval(ctx context.Context, key string) (step removal, err
 		return json.Unmarshal(body, &step) == nil && len(step.Changes) > 0
 	}
 	err = c.get(ctx, homePath(home)+"/removal", read)
-	// An earlier release of Charter lacks the route, which must not read as a customer who is gone.
+	// A 404 about anything else, such as a wrong address, must not read as a customer who is gone.
 	var refusal *Error
 	if errors.As(err, &refusal) && refusal.Code == "not_found" && refusal.Resource == "object" {
 		return removal{}, nil

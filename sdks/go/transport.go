@@ -140,24 +140,15 @@ func (t *transport) attempt(ctx context.Context, call call, header http.Header, 
 		return unreachable(err)
 	}
 	defer response.Body.Close()
-	if repeatedID(response) != id {
+	if response.Header.Get(echo) != id {
 		return responseToAnotherRequest(response)
 	}
 	return t.receive(call, response)
 }
 
-// repeatedID returns the id of the request that a response answers. Servers before 0.5.0 repeat only X-Request-ID.
-func repeatedID(response *http.Response) string {
-	if values := response.Header.Values(echo); len(values) > 0 {
-		return values[0]
-	}
-	return response.Header.Get(requestID)
-}
-
 func responseToAnotherRequest(response *http.Response) *Error {
-	failure := badResponse(fmt.Sprintf("the response has the status %d, but not the request's %s "+
-		"(%s with servers before 0.5.0): a proxy has responded in Charter's place, "+
-		"or does not pass that header unchanged", response.StatusCode, echo, requestID))
+	failure := badResponse(fmt.Sprintf("the response has the status %d, but not the request's %s: "+
+		"a proxy has responded in Charter's place, or does not pass that header unchanged", response.StatusCode, echo))
 	if response.StatusCode/100 != 2 {
 		failure.Status = response.StatusCode
 		failure.RetryAfter = retryAfter(response)

@@ -28,7 +28,7 @@ pub(crate) struct Rows {
     pub(crate) rows: Vec<Value>,
     /// Whether the list was cut off at a limit.
     pub(crate) has_more: bool,
-    /// Whether the server may have left out rows that the caller may not see. An earlier server does not always say.
+    /// Whether the server may have left out rows that the caller may not see. Not every list says so.
     pub(crate) may_hide_rows: Option<bool>,
     /// For the history: the times whose changes may be lost.
     pub(crate) unknown: Vec<charter_api_types::UnknownSpan>,

@@ -41,7 +41,7 @@ async function nextRemoval(caller: Caller, home: string): Promise<Removal | unde
   try {
     return await caller.get(`${pathOf(home)}/removal`, readRemoval);
   } catch (error) {
-    // An earlier release of Charter lacks the route, which must not read as a customer who is gone.
+    // A 404 about anything else, such as a wrong address, must not read as a customer who is gone.
     if (error instanceof NotFoundError && error.resource === "object") return undefined;
     throw error;
   }

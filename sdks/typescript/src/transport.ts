@@ -114,9 +114,7 @@ export class Transport {
         redirect: "manual",
         signal: timeout.signal,
       });
-      // Servers before 0.5.0 repeat only `X-Request-ID`.
-      const repeated = response.headers.get(ECHO) ?? response.headers.get(REQUEST_ID);
-      if (repeated !== id) {
+      if (response.headers.get(ECHO) !== id) {
         await response.body?.cancel();
         throw responseToAnotherRequest(response);
       }
@@ -133,8 +131,7 @@ export class Transport {
 
 function responseToAnotherRequest(response: Response): UnavailableError {
   const detail =
-    `the response has the status ${response.status}, but not the request's ${ECHO} ` +
-    `(${REQUEST_ID} with servers before 0.5.0): ` +
+    `the response has the status ${response.status}, but not the request's ${ECHO}: ` +
     "a proxy has responded in Charter's place, or does not pass that header unchanged";
   return badResponse(detail, response.ok ? {} : { status: response.status, retryAfter: secondsToWait(response) });
 }

@@ -70,10 +70,8 @@ pub struct DiffResponse {
     pub from: DiffVersion,
     /// The later version.
     pub to: DiffVersion,
-    /// Who gained and who lost. Earlier releases don't send it.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[schema(nullable = false)]
-    pub summary: Option<AccessSummary>,
+    /// Who gained and who lost.
+    pub summary: AccessSummary,
     /// The single changes, ordered by the users' creation, then by scope, then by permission key. Empty with `rows=0`.
     pub changes: Vec<AccessChange>,
     /// The names in the question that others have had too. The answer is not about those others.
@@ -153,10 +151,8 @@ pub struct PreviewResponse {
     pub events: Vec<PreviewEvent>,
     /// The number of all events that the caller may see, including those beyond the first 1,000.
     pub event_count: u64,
-    /// Who would gain and who would lose, also later. Earlier releases don't send it.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[schema(nullable = false)]
-    pub summary: Option<AccessSummary>,
+    /// Who would gain and who would lose, also later.
+    pub summary: AccessSummary,
     /// What may not work as the caller expects: the warnings that the command would give, and more.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub warnings: Vec<String>,

@@ -117,11 +117,9 @@ pub struct UninstallPreview {
     pub role_count: usize,
     /// Those roles.
     pub roles: Vec<ReducedRole>,
-    /// Who loses access, with the first 50 lines. Earlier releases don't send it.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[schema(nullable = false)]
-    pub summary: Option<crate::AccessSummary>,
-    /// What the module says of it. It is absent if the module does not answer, and from earlier releases.
+    /// Who loses access, with the first 50 lines.
+    pub summary: crate::AccessSummary,
+    /// What the module says of it. It is absent if the module does not answer.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub outlook: Option<UninstallOutlook>,

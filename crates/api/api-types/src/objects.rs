@@ -137,8 +137,6 @@ pub struct ObjectList {
     /// The number of objects on all pages, with `words` or `sort=folders_first`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub total: Option<u64>,
-    /// `false` if the list may leave out objects that the caller may not see. Earlier releases don't send it.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[schema(nullable = false)]
-    pub complete: Option<bool>,
+    /// `false` if the list may leave out objects that the caller may not see.
+    pub complete: bool,
 }

@@ -77,7 +77,7 @@ pub struct AccessPeriod {
     /// The permissions that have exactly this period.
     #[schema(value_type = Vec<String>)]
     pub permissions: Vec<PermissionKey>,
-    /// What began the period, which may precede the span. Only a server before release 0.6.0 leaves it out.
+    /// What began the period, which may precede the span. Absent if that is not known.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub began: Option<PeriodCause>,
     /// What ended the period. Absent if the period did not end in the span.

@@ -323,8 +323,7 @@ pub struct AllowedObjectsRequest {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct AllowedObjectsResponse {
     /// `false` if objects were left out of this page, because the caller may not read decisions on them. The list is
-    /// complete if each of its pages is. Earlier releases don't send it.
-    #[serde(default)]
+    /// complete if each of its pages is.
     pub complete: bool,
     /// Whether the user has the permission on every object of the type, also on later ones.
     pub all: bool,

@@ -84,9 +84,8 @@ pub struct CurrentUser {
     /// The caller's identity at the identity provider, with which they can sign in.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub identity: Option<super::Identity>,
-    /// The caller's other names. Earlier servers leave it out.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub names: Option<OwnNames>,
+    /// The caller's other names.
+    pub names: OwnNames,
     /// Whether the caller is an administrator, and their token is not limited to some permissions.
     pub administrator: bool,
     /// Whether the caller can do nothing else until they add a second factor.

@@ -121,12 +121,9 @@ class Session:
 
 def require_response_to(request: httpx.Request, response: httpx.Response) -> None:
     """Refuses the response to another request. Its body is not read, so its connection is not used again."""
-    # Servers before 0.5.0 repeat only `X-Request-ID`.
-    repeated = response.headers.get(ECHO, response.headers.get(REQUEST_ID))
-    if repeated != request.headers[ECHO]:
+    if response.headers.get(ECHO) != request.headers[ECHO]:
         error = _replies.bad_response(
-            f"the response has the status {response.status_code}, but not the request's {ECHO} "
-            f"({REQUEST_ID} with servers before 0.5.0): "
+            f"the response has the status {response.status_code}, but not the request's {ECHO}: "
             "a proxy has responded in Charter's place, or does not pass that header unchanged"
         )
         add_status(error, response)

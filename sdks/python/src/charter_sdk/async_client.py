@@ -367,7 +367,7 @@ class AsyncCharter(BaseClient[Permission]):
         try:
             return await self._send(_customers.removal(self._home(key)))
         except NotFound as error:
-            # An earlier release of Charter lacks the route, which must not read as a customer who is gone.
+            # A 404 about anything else, such as a wrong address, must not read as a customer who is gone.
             if error.resource != "object":
                 raise
             return _customers.NOTHING_TO_REMOVE

@@ -60,10 +60,7 @@ class _Entry:
 
 
 def _stored(changes: list[Change], user: str | None, state: _State) -> object:
-    """Returns the value of the column `changes`. It holds all of an entry, so that existing tables need no migration.
-
-    Earlier releases know only the plain list. They refuse any other entry, and never send it without its user.
-    """
+    """Returns the value of the column `changes`. It holds all of an entry, so that the table needs no more columns."""
     return changes if user is None and state == "new" else {"changes": changes, "user": user, "state": state}
 
 

@@ -66,8 +66,7 @@ macro_rules! filtered_page {
             /// The cursor of the next page, to be sent as `cursor`. Absent on the last page.
             #[serde(skip_serializing_if = "Option::is_none")]
             next: Option<String>,
-            /// `false` if the list may leave out items that the caller may not see. Earlier releases don't send it.
-            #[schema(required = false)]
+            /// `false` if the list may leave out items that the caller may not see.
             complete: bool,
         }
     };

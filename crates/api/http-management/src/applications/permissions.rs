@@ -32,7 +32,7 @@ pub(crate) const SCOPE: Parameter = Parameter::one_of(
 /// Lists the permissions of the catalog.
 ///
 /// `namespace`, `object_type` and `scope` limit the list. An object type that does not exist is refused with 404. A
-/// namespace that does not exist gives an empty list: earlier clients look that way whether it is registered.
+/// namespace that does not exist gives an empty list.
 #[describe(operation_id = "list_permissions", tag = "catalog",
     responses((status = 200, description = "One page of permissions, or the whole tree", body = dto::Permissions)))]
 pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<dto::Permissions> {

@@ -32,8 +32,7 @@ pub(crate) struct HomeHistory {
     /// The cursor of the next page, to be sent as `cursor`. Absent on the last page.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) next: Option<String>,
-    /// `false` if the list may leave out items that the caller may not see. Earlier releases don't send it.
-    #[schema(required = false)]
+    /// `false` if the list may leave out items that the caller may not see.
     pub(super) complete: bool,
 }
 

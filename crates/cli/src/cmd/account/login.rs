@@ -150,7 +150,7 @@ async fn mention_provider(app: &App, target: &Target) -> Outcome<()> {
     let client = Client::new(target.server.clone(), None, None)?;
     let methods = match client.get("/sign-in", &[]).await {
         Ok(answer) => answer.parse::<SignInMethods>()?,
-        // An older server only knows passwords, and any other fault is reported by the sign-in itself.
+        // The sign-in itself reports the fault.
         Err(_) => return Ok(()),
     };
     if let Some(provider) = methods.oidc {

@@ -103,12 +103,8 @@ pub(crate) async fn run(app: &App, args: Args) -> Outcome {
     }
     let limit = args.limit.limit;
     if app.out.format() == Format::Table && !args.events && !is_of_movements {
-        match client.list("/audit/commands", &query, limit).await {
-            Ok(found) => return print_commands(app, heading.cut(found.has_more, limit), args.heading, found),
-            // A server of an earlier release lists only events. If a name is unknown, that request says so again.
-            Err(failure) if failure.status == Some(404) => {}
-            Err(failure) => return Err(failure),
-        }
+        let found = client.list("/audit/commands", &query, limit).await?;
+        return print_commands(app, heading.cut(found.has_more, limit), args.heading, found);
     }
     print_events(app, &client, &query, heading, args.heading, args.limit).await
 }

@@ -10,10 +10,10 @@ use crate::{
         times::{parse_first_version, parse_last_version},
     },
     example::example,
-    exit::{Exit, Failure, Outcome},
+    exit::{Exit, Outcome},
     output::Format,
 };
-use charter_api_types::{AccessSummary, DiffResponse};
+use charter_api_types::DiffResponse;
 use charter_events::PermissionKey;
 use charter_store::AsOf;
 
@@ -67,14 +67,13 @@ pub(crate) async fn run(app: &App, args: Args) -> Outcome {
         app.out.value(&answer.body, String::new)?;
         return Ok(Exit::Done);
     }
-    let DiffResponse { from, to, summary, reused_names, .. } = answer.parse()?;
-    let mut summary = required(summary)?;
+    let DiffResponse { from, to, mut summary, reused_names, .. } = answer.parse()?;
     // The present moves on between the pages.
     query.push(("to", args.to.map_or_else(|| to.at.to_string(), |to| to.to_string())));
     query.push(("rows", "0".to_owned()));
     while let Some(next) = summary.next {
         let query = [query.clone(), vec![("lines_from", next.to_string())]].concat();
-        let page = required(client.get("/history/diff", &query).await?.parse::<DiffResponse>()?.summary)?;
+        let page = client.get("/history/diff", &query).await?.parse::<DiffResponse>()?.summary;
         summary.lines.extend(page.lines);
         summary.next = page.next;
     }
@@ -86,11 +85,4 @@ pub(crate) async fn run(app: &App, args: Args) -> Outcome {
         .print(app, HeadingArgs::default())?;
     app.out.line(&summary_text::whole(&summary).join("\n"))?;
     Ok(Exit::Done)
-}
-
-/// Returns the summary of a response. A server of an earlier release sends none.
-fn required(summary: Option<AccessSummary>) -> Outcome<AccessSummary> {
-    summary.ok_or_else(|| {
-        Failure::error("the server is too old to say who gains and loses").hint("upgrade it first")
-    })
 }

@@ -86,8 +86,7 @@ async fn rotate(app: &App, args: Rotate) -> Outcome<()> {
         app.out.note(if args.no_overlap {
             "All nodes are revoked. Enroll them again with `charter system agent enroll`."
         } else {
-            "Nodes change to the new authority when they are connected. Upgrade earlier agents: they trust only the \
-             replaced one."
+            "Nodes change to the new authority when they are connected."
         });
     }
     Ok(())

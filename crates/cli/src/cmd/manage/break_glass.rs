@@ -26,8 +26,7 @@ pub(super) async fn print_activity(app: &App, client: &Client, escalation: &Esca
     }
     let Escalation { id, user, scope, .. } = escalation;
     let changes = match client.list(&format!("/escalations/{id}/changes"), &[], ROWS_MAX).await {
-        // An earlier server lacks the route.
-        Err(failure) if matches!(failure.status, Some(403 | 404 | 409)) => return Ok(()),
+        Err(failure) if matches!(failure.status, Some(403 | 409)) => return Ok(()),
         found => found?,
     };
     let place =

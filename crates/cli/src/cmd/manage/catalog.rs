@@ -127,25 +127,19 @@ async fn apply_file(app: &App, file: &Path, is_dry_run: bool) -> Outcome {
     let answer = if is_dry_run {
         client.post_query("/catalog", &[("dry_run", "true".to_owned())], &sent).await?
     } else {
-        match client.post("/catalog", &sent).await {
-            // Earlier servers have only the route with the namespace.
-            Err(failure) if matches!(failure.status, Some(404 | 405)) => apply(&client, &document).await?,
-            answer => answer?,
-        }
+        client.post("/catalog", &sent).await?
     };
     let applied: CatalogApplied = answer.parse()?;
     for warning in &applied.warnings {
         app.out.warn(warning);
     }
-    // Earlier servers don't say what has changed.
-    let tells_changes = answer.body.get("changes").is_some();
     app.out.value(&answer.body, || {
-        if is_dry_run { planned(&applied) } else { registered(&document, &applied, tells_changes) }
+        if is_dry_run { planned(&applied) } else { registered(&document, &applied) }
     })?;
     Ok(Exit::Done)
 }
 
-fn registered(document: &CatalogDocument, applied: &CatalogApplied, tells_changes: bool) -> String {
+fn registered(document: &CatalogDocument, applied: &CatalogApplied) -> String {
     if applied.outdated {
         return "Nothing was changed.".to_owned();
     }
@@ -158,7 +152,7 @@ fn registered(document: &CatalogDocument, applied: &CatalogApplied, tells_change
     }
     parts.extend(document.revision.map(|revision| format!("revision {revision}")));
     let text = format!("Registered {}: {}.", applied.namespace, parts.join(", "));
-    if applied.changes.is_empty() && tells_changes {
+    if applied.changes.is_empty() {
         return format!("{text} Nothing was changed.");
     }
     let lines = applied.changes.iter().map(|change| match change.change {

@@ -31,13 +31,7 @@ const MEMBER: TableLayout = TableLayout {
 pub(super) async fn show(app: &App, client: &Client, group: &str, as_of: &AsOfArgs) -> Outcome<()> {
     let path = route(&["groups", group])?;
     let with_details = [as_of.query(), vec![("details", "true".to_owned())]].concat();
-    let response = match client.get(&path, &with_details).await {
-        // An earlier server refuses the parameter. If another parameter is wrong, the second request says so again.
-        Err(failure) if matches!(failure.status, Some(400 | 422)) => {
-            client.get(&path, &as_of.query()).await?
-        }
-        response => response?,
-    };
+    let response = client.get(&path, &with_details).await?;
     app.out.one(&GROUP, &response.body)?;
     let Some(gives) = response.parse::<Group>()?.gives.filter(|_| app.out.format() == Format::Table) else {
         return Ok(());
@@ -74,14 +68,7 @@ pub(super) async fn members(
     limit: LimitArgs,
     as_of: &AsOfArgs,
 ) -> Outcome<()> {
-    let found =
-        match client.list(&route(&["groups", group, "memberships"])?, &as_of.query(), limit.limit).await {
-            // An earlier server lacks the route. If the group is unknown, the second request says so again.
-            Err(failure) if failure.status == Some(404) => {
-                client.list(&route(&["groups", group, "members"])?, &as_of.query(), limit.limit).await?
-            }
-            found => found?,
-        };
+    let found = client.list(&route(&["groups", group, "memberships"])?, &as_of.query(), limit.limit).await?;
     print_rows(app, &found, limit, &MEMBER)
 }
 

@@ -56,11 +56,7 @@ pub(super) async fn run(app: &App, client: &Client, args: Args) -> Outcome<()> {
 }
 
 async fn with_details(client: &Client, query: &[(&str, String)], limit: LimitArgs) -> Outcome<Rows> {
-    match client.list(PATH, &[query, &[("details", "true".to_owned())]].concat(), limit.limit).await {
-        // A server of an earlier release has no details. If another parameter is invalid, that request says so again.
-        Err(failure) if failure.status == Some(400) => client.list(PATH, query, limit.limit).await,
-        found => found,
-    }
+    client.list(PATH, &[query, &[("details", "true".to_owned())]].concat(), limit.limit).await
 }
 
 /// The server filters only today's accounts.

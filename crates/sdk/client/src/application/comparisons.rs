@@ -199,14 +199,10 @@ impl Statement {
             read_again_in: None,
             failure: None,
         };
-        let mut body = json!({
+        let body = json!({
             "container": container, "types": types, "kinds": kinds, "dry_run": !repairs, "allow_empty": allows_empty,
+            "spare_seconds": spare_seconds.unwrap_or(SPARE_SECONDS_DEFAULT),
         });
-        // Earlier servers refuse the member.
-        let spare_seconds = spare_seconds.unwrap_or(SPARE_SECONDS_DEFAULT);
-        if let Some(members) = body.as_object_mut().filter(|_| spare_seconds > 0) {
-            members.insert("spare_seconds".to_owned(), spare_seconds.into());
-        }
         statement.exchange(&body, |reply| reply.cursor.is_some()).await?;
         Ok(statement)
     }

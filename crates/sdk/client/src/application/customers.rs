@@ -148,7 +148,7 @@ impl Charter {
         let request = Request::new(Method::GET, &path(&["homes", &self.home_name(key), "removal"])?);
         let fits = |step: &HomeRemoval| !step.changes.is_empty();
         match self.transport.send(request, self.acts_for.as_deref(), fits).await {
-            // An earlier release of Charter lacks the route, which must not read as a customer who is gone.
+            // A 404 about anything else, such as a wrong address, must not read as a customer who is gone.
             Err(error) if error.kind() == ErrorKind::NotFound && error.resource() == Some("object") => {
                 Ok(None)
             }

@@ -117,8 +117,8 @@ impl Error {
 
     pub(super) fn response_to_another_request(status: StatusCode, retry_after: Option<Duration>) -> Self {
         let detail = format!(
-            "the response has the status {}, but not the request's Charter-Echo (X-Request-ID with servers \
-             before 0.5.0): a proxy has responded in Charter's place, or does not pass that header unchanged",
+            "the response has the status {}, but not the request's Charter-Echo: \
+             a proxy has responded in Charter's place, or does not pass that header unchanged",
             status.as_u16()
         );
         let error = Self::own(ErrorKind::Unavailable, "bad_response", detail);

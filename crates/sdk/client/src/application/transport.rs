@@ -111,9 +111,7 @@ impl Transport {
         let status = response.status();
         let metadata = Metadata::of(response.headers());
         let retry_after = retry_after(response.headers());
-        // Servers before 0.5.0 repeat only `X-Request-ID`.
-        let repeated = response.headers().get(ECHO).or_else(|| response.headers().get(REQUEST_ID));
-        if repeated.is_none_or(|repeated| *repeated != id) {
+        if response.headers().get(ECHO).is_none_or(|repeated| *repeated != id) {
             return Err(Error::response_to_another_request(status, retry_after));
         }
         let body = self.client.read_body(response).await.map_err(without_response)?;
