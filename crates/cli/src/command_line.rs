@@ -64,12 +64,10 @@ fn is_about_own_source(verb: &str, matches: &ArgMatches) -> bool {
     }
 }
 
-/// A user who types only a folder expects the restore there, and not in the database of the configuration. A command
-/// that also names its backup is accepted, because scripts for releases before 0.4.0 restore a database in that way.
+/// A user who types only a folder expects the restore there, and not in the database of the configuration.
 fn refuse_folder_beside_database(restore: &ArgMatches) -> Outcome<()> {
     let has_database = restore.get_one::<SecretArg>("database_url").is_some_and(|url| url.given().is_some());
-    let names_only_folder =
-        is_typed(restore, "data") && !is_typed(restore, "database_url") && !is_typed(restore, "file");
+    let names_only_folder = is_typed(restore, "data") && !is_typed(restore, "database_url");
     if has_database && names_only_folder {
         return Err(Failure::usage(
             "`--data` names a folder, but this would restore into the configured database",

@@ -39,7 +39,7 @@ impl WrappingArgs {
 }
 
 impl WrappingArgs {
-    /// Only warns, because earlier releases took such a file, and Kubernetes mounts secrets so by default.
+    /// Only warns, because Kubernetes mounts secrets so by default.
     pub(crate) fn warn_if_readable_by_all(&self) {
         #[cfg(unix)]
         if let Some(path) = &self.wrapping_key_file

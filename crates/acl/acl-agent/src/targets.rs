@@ -63,7 +63,7 @@ impl Targets {
             }
             Request::Apply { plan, shown, allow_lockout, reason } => {
                 let plan = kept(&plans, &plan)?;
-                if shown.is_some() && shown != Some(remote::digest_of_shown(&plan)?) {
+                if shown != remote::digest_of_shown(&plan)? {
                     return Err(Error::not_as_shown("the node keeps another plan under these steps"));
                 }
                 match charter_acl::apply(&mut target, &plan, reason.as_deref(), allow_lockout)? {
@@ -188,7 +188,7 @@ mod tests {
             "{first:?}"
         );
         let plan_id = first.steps.as_str().unwrap().into();
-        let shown = Some(remote::digest_of_shown(&first).unwrap());
+        let shown = remote::digest_of_shown(&first).unwrap();
         let request = Request::Apply { plan: plan_id, shown, allow_lockout: false, reason: None };
         let Applied { id, .. } =
             serde_json::from_value(targets.perform("lab", request).await.unwrap()).unwrap();

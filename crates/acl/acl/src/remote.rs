@@ -14,7 +14,7 @@ use sha2::{Digest, Sha256};
 pub const MODULE: &str = "acl";
 /// The type of the objects that stand for the targets of nodes.
 pub const OBJECT_TYPE: &str = "acl-target";
-/// What the comments begin with that carry the warnings of a pull. Earlier command lines pass over them.
+/// What the comments begin with that carry the warnings of a pull.
 const WARNING_COMMENT: &str = "# warning: ";
 
 /// A method of [`Target`](crate::Target). A plan stays on its node, and is named by the text in its `steps`.
@@ -27,9 +27,8 @@ pub enum Request {
     },
     Apply {
         plan: String,
-        /// The [`digest_of_shown`] of the caller's file. Earlier command lines send none.
-        #[serde(default, skip_serializing_if = "Option::is_none")]
-        shown: Option<String>,
+        /// The [`digest_of_shown`] of the caller's file.
+        shown: String,
         allow_lockout: bool,
         reason: Option<String>,
     },

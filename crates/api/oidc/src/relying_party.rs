@@ -348,24 +348,23 @@ impl RelyingParty {
         .await
     }
 
-    /// Polls the provider for the state of a device flow. The caller has to keep the interval. A flow that an
-    /// earlier release began has no verifier.
+    /// Polls the provider for the state of a device flow. The caller has to keep the interval.
     ///
     /// # Errors
     /// [`OidcError`]; [`OidcError::Refused`] for a code that was used before.
     pub async fn poll_device(
         &self,
         code: &Secret,
-        verifier: Option<&Secret>,
+        verifier: &Secret,
         now: i64,
     ) -> Result<DevicePoll, OidcError> {
         with_timeout(async {
             let metadata = self.provider.metadata(&self.http, now).await?;
-            let mut form = vec![
+            let form = [
                 ("grant_type", "urn:ietf:params:oauth:grant-type:device_code"),
                 ("device_code", code.expose()),
+                ("code_verifier", verifier.expose()),
             ];
-            form.extend(verifier.map(|verifier| ("code_verifier", verifier.expose())));
             let response = self.send_device_form(&metadata, &metadata.token, &form).await?;
             if response.status == 200 {
                 return self

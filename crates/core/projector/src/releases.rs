@@ -13,10 +13,6 @@ use uuid::Uuid;
 /// must never change.
 const NOTE_PREFIX: &str = "tables=";
 
-/// The versions of release 0.4.0, which is the last release whose leases have no such note.
-const VERSIONS_WITHOUT_NOTE: [(&str, u32); 4] =
-    [("access_index", 1), ("audit_history", 4), ("directory", 4), ("grant_sets", 1)];
-
 /// The version of each projection that a server has, by the projection's name.
 type Versions = BTreeMap<String, u32>;
 
@@ -34,8 +30,7 @@ impl ProjectorConfig {
 
 fn versions_of(lease: &Lease) -> Versions {
     let note = lease.event_types.iter().find_map(|entry| entry.strip_prefix(NOTE_PREFIX));
-    note.and_then(|note| serde_json::from_str(note).ok())
-        .unwrap_or_else(|| VERSIONS_WITHOUT_NOTE.map(|(name, version)| (name.to_owned(), version)).into())
+    note.and_then(|note| serde_json::from_str(note).ok()).unwrap_or_default()
 }
 
 /// Whether another server has an earlier version of a projection, or only some of this server's projections. A server
@@ -118,10 +113,11 @@ mod tests {
     }
 
     #[test]
-    fn server_without_a_note_reads_an_earlier_history() {
-        let older = beside(&["grant.issued.v1"]);
+    fn server_with_an_earlier_history_reads_it() {
+        let note = r#"tables={"audit_history":1}"#;
+        let older = beside(&[note]);
         assert!(older.take_traffic && older.read_earlier(&AUDIT_HISTORY) && !older.update(&AUDIT_HISTORY));
-        assert!(!beside(&[Lease::ANSWERS_NO_CHECKS]).take_traffic);
+        assert!(!beside(&[note, Lease::ANSWERS_NO_CHECKS]).take_traffic);
     }
 
     #[test]

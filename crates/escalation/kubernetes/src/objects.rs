@@ -167,7 +167,7 @@ impl Binding {
         }
     }
 
-    /// Returns its end by the cluster's clock. Of a binding of an earlier connector, only its Job knows that.
+    /// Returns its end by the cluster's clock. If a stored binding lacks the clock's offset, only its Job knows that.
     pub(crate) fn ends_at(&self, settings: &Settings) -> Option<Timestamp> {
         let end = self.effective_record(settings).expires_at;
         match self.record.escalation.and(self.cluster_ahead_by) {

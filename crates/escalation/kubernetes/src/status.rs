@@ -23,7 +23,7 @@ pub(crate) struct Status {
     /// Whether bindings of kube-escalate are left, which most users may not list.
     pub(crate) has_taken_over: bool,
     pub(crate) escalations: BTreeMap<Uuid, State>,
-    /// When the connector read the cluster, by the cluster's clock. An earlier connector does not say.
+    /// When the connector read the cluster, by the cluster's clock. It is absent before the first reading.
     pub(crate) read_at: Option<Time>,
     /// The bindings of Charter's escalations, by [`binding_key`].
     pub(crate) bindings: BTreeMap<String, SeenBinding>,

@@ -92,7 +92,7 @@ pub(crate) async fn enroll(state: &StateFolder, servers: Vec<String>, token: Tok
     bail!("can't enroll at {}", failures.join("; "))
 }
 
-/// Returns the authority that a trusted server names as the current one. An earlier server names none.
+/// Returns the authority that a trusted server names as the current one.
 fn authority_of(issued: &Certificate) -> Option<[u8; 32]> {
     issued.authority.as_slice().try_into().ok()
 }

@@ -104,17 +104,11 @@ impl Status {
     }
 }
 
-/// The input with which a module asks for [`Listing::Entries`]. Those of earlier builds can read only names.
+/// The input of a request for a [`Listing`]. During a rolling upgrade, a runtime of release 0.6.0 needs it.
 pub(crate) const WITH_DETAILS: &[u8] = b"details";
 
 /// What is in a folder.
-#[derive(Serialize, Deserialize)]
-#[serde(untagged)]
-pub(crate) enum Listing {
-    Entries(Vec<FolderEntry>),
-    /// A runtime of an earlier build always answers with these.
-    Names(Vec<String>),
-}
+pub(crate) type Listing = Vec<FolderEntry>;
 
 #[derive(Serialize, Deserialize)]
 pub(crate) struct FolderEntry {

@@ -61,10 +61,6 @@ impl DecisionStream {
             discard: DiscardPolicy::Old,
             ..Config::default()
         };
-        match self.bus.ensure_stream(config.clone(), |found| found.config.clone()).await {
-            // Earlier releases did not need the right to describe this stream.
-            Err(BusError::Forbidden { .. }) => self.bus.create_stream(config).await.map(drop),
-            ensured => ensured.map(drop),
-        }
+        self.bus.ensure_stream(config, |found| found.config.clone()).await.map(drop)
     }
 }

@@ -30,7 +30,7 @@ impl Bus {
     }
 
     /// Returns `None` if the stream exists with other settings.
-    pub(crate) async fn create_stream(&self, new: Config) -> Result<Option<Info>, BusError> {
+    async fn create_stream(&self, new: Config) -> Result<Option<Info>, BusError> {
         let config = Config { num_replicas: self.replicas(), ..new };
         let stream = config.name.as_str();
         let error = match self.api_request::<Info>(&format!("STREAM.CREATE.{stream}"), &config).await? {

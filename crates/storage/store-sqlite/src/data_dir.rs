@@ -16,7 +16,7 @@ pub(crate) struct DataDir {
 pub(crate) struct FolderLock {
     /// The folder itself, which stays locked if `server.lock` is deleted.
     _folder: Option<File>,
-    /// `server.lock`, which is the only lock that earlier builds take.
+    /// `server.lock`, for file systems that can't lock a folder.
     _file: File,
 }
 

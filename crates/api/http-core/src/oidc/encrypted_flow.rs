@@ -56,8 +56,7 @@ pub struct InvitationFlow {
 #[derive(Serialize, Deserialize)]
 pub struct DeviceFlow {
     code: String,
-    /// A flow that an earlier release began has no verifier.
-    verifier: Option<String>,
+    verifier: String,
     /// The least time between two polls of the provider, in seconds.
     pub interval: u64,
     #[serde(flatten)]
@@ -116,7 +115,7 @@ impl DeviceFlow {
     pub fn new(code: &Secret, verifier: &Secret, interval: u64, expires_at: Timestamp) -> Self {
         Self {
             code: code.expose().to_owned(),
-            verifier: Some(verifier.expose().to_owned()),
+            verifier: verifier.expose().to_owned(),
             interval,
             purpose: FlowPurpose::default(),
             expires_at: expires_at.as_micros(),
@@ -129,8 +128,8 @@ impl DeviceFlow {
     }
 
     /// Returns the verifier of PKCE, which goes with the device code.
-    pub fn verifier(&self) -> Option<Secret> {
-        self.verifier.clone().map(Secret::new)
+    pub fn verifier(&self) -> Secret {
+        Secret::new(self.verifier.clone())
     }
 
     /// Returns when the flow expires, in seconds since 1970.

@@ -319,8 +319,7 @@ pub(crate) async fn finish_device(
         PollPermission::Later(seconds) => return Err(Problem::slow_down(seconds)),
         PollPermission::Ended => return Err(Problem::device_expired()),
     }
-    let polled =
-        oidc.relying_party.poll_device(&code, flow.verifier().as_ref(), unix_seconds(request.now)).await;
+    let polled = oidc.relying_party.poll_device(&code, &flow.verifier(), unix_seconds(request.now)).await;
     if !matches!(
         polled,
         Ok(DevicePoll::Pending | DevicePoll::SlowDown)

@@ -450,11 +450,10 @@ async fn device_flow_responses_are_mapped_to_states() {
         ((503, json!({})), Err(OidcError::Unavailable(ProviderFault::Status(503)))),
     ] {
         provider.set_token_response(status, body.clone());
-        assert_eq!(party.poll_device(&Secret::new("dc"), None, NOW).await, expected, "{body}");
+        assert_eq!(party.poll_device(&Secret::new("dc"), &Secret::new("v"), NOW).await, expected, "{body}");
     }
     let requests = provider.state.lock().unwrap().requests.clone();
-    let polled =
-        "grant_type=urn%3Aietf%3Aparams%3Aoauth%3Agrant-type%3Adevice_code&device_code=dc&client_id=charter";
+    let polled = "grant_type=urn%3Aietf%3Aparams%3Aoauth%3Agrant-type%3Adevice_code&device_code=dc&code_verifier=v&client_id=charter";
     assert!(requests.iter().any(|line| line.ends_with(polled)), "{requests:?}");
 }
 
@@ -484,7 +483,7 @@ impl Provider {
 
     async fn poll(&self, party: &RelyingParty, status: u16, body: Value) -> Result<DevicePoll, OidcError> {
         self.set_token_response(status, body);
-        party.poll_device(&Secret::new("dc"), None, NOW).await
+        party.poll_device(&Secret::new("dc"), &Secret::new("v"), NOW).await
     }
 }
 
@@ -564,7 +563,7 @@ async fn keycloak_gets_challenge_and_verifier_in_the_device_flow() {
     let verifier = device.verifier.expose();
     let description = format!("{verifier} is too long");
     provider.set_token_response(400, json!({"error": "invalid_request", "error_description": description}));
-    let error = party.poll_device(&device.code, Some(&device.verifier), NOW).await.unwrap_err();
+    let error = party.poll_device(&device.code, &device.verifier, NOW).await.unwrap_err();
     assert!(provider.last_request().contains(&format!("&code_verifier={verifier}&")));
     assert!(error.to_string().ends_with("`invalid_request`: [secret] is too long"), "{error}");
 }

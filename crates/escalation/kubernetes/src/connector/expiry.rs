@@ -108,7 +108,7 @@ impl Expiry<'_> {
         }
     }
 
-    /// Returns after the next change. Manifests of an earlier release allow no watch: then the bindings are polled.
+    /// Returns after the next change. If the watch fails, it returns after a pause, so that the bindings are polled.
     async fn watch(&self, api: &Api<DynamicObject>, version: &str) {
         let managed = WatchParams::default().labels(&format!("{MANAGED}=true")).disable_bookmarks();
         let change = async { pin!(api.watch(&managed, version).await.ok()?).next().await?.ok() };

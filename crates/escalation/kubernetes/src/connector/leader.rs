@@ -69,10 +69,7 @@ impl Election {
 
     /// While the cluster does not answer, `is_leader` stays as it is.
     async fn stand(&mut self, is_leader: &mut bool, reaches_charter: Option<bool>) -> kube::Result<()> {
-        // Manifests of an earlier release have no Lease, and one connector.
-        let lease = self.read_or_create().await;
-        let mut lease =
-            lease.inspect_err(|error| *is_leader |= has_code(error, 403) || has_code(error, 404))?;
+        let mut lease = self.read_or_create().await?;
         if lease.metadata.resource_version != self.seen_version {
             self.seen_version.clone_from(&lease.metadata.resource_version);
             self.seen_at = Instant::now();

@@ -19,7 +19,7 @@ pub(crate) const SETTINGS_BYTES_MAX: usize = 100 * 1024;
 /// The roles of each namespace: the name of a ClusterRole, or `Role/NAME`.
 type NamespaceRoles = BTreeMap<String, Vec<String>>;
 
-/// Earlier plug-ins refuse members that they don't know, so those after `deployment` are written only if they are set.
+/// The members after `deployment` are written only if they are set.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct Settings {

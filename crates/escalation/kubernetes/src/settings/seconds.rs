@@ -11,14 +11,8 @@ impl std::str::FromStr for Seconds {
     type Err = &'static str;
 
     fn from_str(text: &str) -> Result<Self, Self::Err> {
-        // Settings of earlier releases may also have the other forms of jiff, such as `PT1H`. The form `1:30` is
-        // refused, because it could be hours or minutes.
-        let other_form = || text.parse::<SignedDuration>().ok().filter(|_| !text.contains(':'));
-        let seconds = match charter_input::parse_duration(text) {
-            Some(duration) => u32::try_from(duration.as_secs()).ok(),
-            None => other_form().and_then(|duration| u32::try_from(duration.as_secs()).ok()),
-        };
-        seconds
+        charter_input::parse_duration(text)
+            .and_then(|duration| u32::try_from(duration.as_secs()).ok())
             .filter(|seconds| *seconds > 0)
             .map(Self)
             .ok_or("use a length above zero, such as 90s, 30m or 1h30m")

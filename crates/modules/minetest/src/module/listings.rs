@@ -8,27 +8,15 @@ fn names_of(entries: &[FolderEntry]) -> Value {
     entries.iter().map(|entry| entry.name.as_str()).collect()
 }
 
-/// From a node that sends only names, it is not known which are folders. So there are no `entries` then.
-pub(crate) fn of_folder(listing: Listing) -> Value {
-    match listing {
-        Listing::Entries(entries) => json!({"items": names_of(&entries), "entries": entries}),
-        Listing::Names(names) => json!({"items": names}),
-    }
+pub(crate) fn of_folder(entries: &[FolderEntry]) -> Value {
+    json!({"items": names_of(entries), "entries": entries})
 }
 
 /// The `entries` begin with the newest.
-pub(crate) fn of_backups(listing: Listing) -> Value {
-    match listing {
-        Listing::Entries(mut entries) => {
-            let names = names_of(&entries);
-            entries.sort_by_key(|entry| Reverse(entry.modified_at));
-            json!({"items": names, "entries": entries})
-        }
-        Listing::Names(names) => {
-            let entries: Vec<_> = names.iter().rev().map(|name| json!({"name": name})).collect();
-            json!({"items": names, "entries": entries})
-        }
-    }
+pub(crate) fn of_backups(mut entries: Listing) -> Value {
+    let names = names_of(&entries);
+    entries.sort_by_key(|entry| Reverse(entry.modified_at));
+    json!({"items": names, "entries": entries})
 }
 
 #[cfg(test)]
@@ -37,16 +25,6 @@ mod tests {
 
     fn listing(output: Value) -> Listing {
         serde_json::from_value(output).unwrap()
-    }
-
-    #[test]
-    fn names_of_an_earlier_runtime_are_listed_without_details() {
-        let names = json!(["a.tar", "b.tar"]);
-        assert_eq!(of_folder(listing(names.clone())), json!({"items": names}));
-        assert_eq!(
-            of_backups(listing(names.clone())),
-            json!({"items": names, "entries": [{"name": "b.tar"}, {"name": "a.tar"}]})
-        );
     }
 
     #[test]

@@ -86,11 +86,11 @@ impl Work<'_> {
             Action::ReadLog => Ok(Response::ok("text/plain", self.call(self.task(self.action)).await?)),
             Action::SendCommand => self.send_command().await,
             Action::ListBackups => {
-                let listing = self.listing(self.action).await?.unwrap_or(Listing::Names(Vec::new()));
+                let listing = self.listing(self.action).await?.unwrap_or_default();
                 Ok(Response::json(&listings::of_backups(listing)))
             }
             Action::ListFiles | Action::ReadFile => Ok(match self.listing(Action::ListFiles).await? {
-                Some(listing) => Response::json(&listings::of_folder(listing)),
+                Some(listing) => Response::json(&listings::of_folder(&listing)),
                 None => {
                     Response::ok("application/octet-stream", self.call(self.task(Action::ReadFile)).await?)
                 }

@@ -36,18 +36,14 @@ pub(crate) fn names_in(folder: &Path) -> io::Result<Vec<String>> {
 }
 
 /// A game may be changing the folder, so what has vanished is left out.
-pub(crate) fn listing(folder: &Path, with_details: bool) -> io::Result<Listing> {
-    let names = names_in(folder)?;
-    if !with_details {
-        return Ok(Listing::Names(names));
-    }
+pub(crate) fn listing(folder: &Path) -> io::Result<Listing> {
     let mut entries = Vec::new();
-    for name in names {
+    for name in names_in(folder)? {
         let Some(found) = if_found(fs::symlink_metadata(folder.join(&name)))? else { continue };
         let bytes = (!found.is_dir()).then_some(found.len());
         entries.push(FolderEntry { name, folder: found.is_dir(), bytes, modified_at: modified_at(&found) });
     }
-    Ok(Listing::Entries(entries))
+    Ok(entries)
 }
 
 /// An uploaded archive can give a file any time, also one that no calendar has.

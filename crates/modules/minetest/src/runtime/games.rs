@@ -12,7 +12,7 @@ use crate::{
     settings::{HostSettings, RestartPolicy, if_found},
     tasks::{
         Action, Adoption, Arrival, DATA_FOLDERS, MOD, NEW_SERVERS, Part, READ_BYTES_MAX, Restoration, SERVER,
-        Status, WITH_DETAILS, WORLD, WORLD_BACKUP, input_of, invalid_state, may_hold_lua,
+        Status, WORLD, WORLD_BACKUP, input_of, invalid_state, may_hold_lua,
     },
 };
 use charter_module_sdk::{Capabilities, Error, Progress, Result, Task, log_error};
@@ -218,7 +218,7 @@ impl Games {
                 let reply = server.running()?.command(&String::from_utf8_lossy(&task.input)).await?;
                 return Ok(files::hide_folder(&reply, &self.data_folder)?);
             }
-            Action::ListBackups => return list(&server.folder.join("backups"), task),
+            Action::ListBackups => return list(&server.folder.join("backups")),
             Action::Backup => return Ok(server.back_up()?.into()),
             Action::DeleteBackup => backups::delete(&server.folder, &task.arguments.join("/"))?,
             Action::ReadBackup | Action::SendPart => return read_part(server, action, &Part::of(task)?),
@@ -231,7 +231,7 @@ impl Games {
                 let path = world_path(server, task)?;
                 // A game that has never run has an empty world.
                 let is_folder = path.is_dir() || task.arguments.is_empty();
-                return if is_folder { list(&path, task) } else { Ok(json!(null).to_string().into()) };
+                return if is_folder { list(&path) } else { Ok(json!(null).to_string().into()) };
             }
             Action::ReadFile => return files::read(&world_path(server, task)?),
             Action::WriteFile if may_hold_lua(&task.arguments) && !self.host_settings()?.mods => {
@@ -285,7 +285,7 @@ impl Games {
         let Adoption { has_own_quota } = input_of(task)?;
         let owner = if has_own_quota { &server.id } else { &task.pseudonym };
         if owner.is_empty() {
-            return Err(Error::invalid("the task names no user: upgrade the servers and the agent"));
+            return Err(Error::invalid("the task names no user"));
         }
         self.quotas.assign(&server.id, owner, &self.host_settings()?).await
     }
@@ -436,8 +436,8 @@ fn read_part(server: &Server, action: Action, part: &Part) -> Result<Vec<u8>> {
     block_in_place(|| transfer::read(&path, part))
 }
 
-fn list(folder: &Path, task: &Task) -> Result<Vec<u8>> {
-    Ok(json!(files::listing(folder, task.input == WITH_DETAILS)?).to_string().into())
+fn list(folder: &Path) -> Result<Vec<u8>> {
+    Ok(json!(files::listing(folder)?).to_string().into())
 }
 
 fn list_data(server: &Server) -> Result<Vec<u8>> {

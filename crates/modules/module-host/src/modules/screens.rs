@@ -109,9 +109,6 @@ async fn ask_peer(
         Ok(Err(status)) if status.code() == Code::FailedPrecondition => {
             return Err(ModuleError::unavailable(status.message()));
         }
-        Ok(Err(status)) if status.code() == Code::Unimplemented => {
-            return Err(ModuleError::unavailable("the server that runs the module is of an earlier build"));
-        }
         Ok(Err(status)) => status.to_string(),
         Err(elapsed) => elapsed.to_string(),
     };

@@ -1,5 +1,5 @@
 //! Finds the users whose leaving is unfinished, and the refused requests of directories. These findings have a list of
-//! their own, because earlier clients can't read a list that has an unknown kind.
+//! their own.
 
 use charter_api_types::{self as dto, LeaverFindingKind as Kind, RefusalStake as Stake};
 use charter_events::{GroupId, Timestamp, UserId, UserKind};

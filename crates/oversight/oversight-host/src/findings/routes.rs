@@ -111,9 +111,7 @@ fn after_cursor<'a>(findings: &'a [Finding], page: &PageRequest) -> &'a [Finding
 fn counts(findings: &[Finding], use_is_known: bool) -> Vec<dto::FindingCount> {
     let looked_for = FindingKind::ALL.into_iter().filter(|kind| use_is_known || !kind.is_about_use());
     let count_of = |kind| findings.iter().filter(|finding| kind_of(finding) == kind).count() as u64;
-    let counts = looked_for.map(|kind| dto::FindingCount { kind, count: count_of(kind) });
-    // Clients of 0.3.0 can't read a kind that they don't know.
-    counts.filter(|it| it.kind != FindingKind::CappedGrant || it.count > 0).collect()
+    looked_for.map(|kind| dto::FindingCount { kind, count: count_of(kind) }).collect()
 }
 
 async fn followers(request: &AuthenticatedRequest, usage: &Usage) -> dto::FollowerReach {

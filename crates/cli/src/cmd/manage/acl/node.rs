@@ -86,7 +86,7 @@ impl Target for NodeTarget<'_> {
         // A plan with a lock-out only gets here if its user has insisted.
         let allow_lockout = !plan.lockouts.is_empty();
         let reason = reason.map(str::to_owned);
-        let shown = Some(digest_of_shown(plan)?);
+        let shown = digest_of_shown(plan)?;
         self.call(Request::Apply { plan: name_of(plan)?, shown, allow_lockout, reason }).await
     }
 

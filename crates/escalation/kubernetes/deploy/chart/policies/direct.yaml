@@ -22,8 +22,8 @@ spec:
         request.?namespace.orValue('') != 'kube-escalate-records' &&
         authorizer.group('kube-escalate').resource(request.resource.resource)
           .namespace(request.?namespace.orValue('')).check('escalate-directly').allowed()
-    # A controller with `*` for groups and verbs has that mark too, but not the mark on an invented resource. The roles
-    # of release 0.3.0 lack the second mark, so their users are recognised by having no wildcard.
+    # A controller with `*` for groups and verbs has that mark too, but not the mark on an invented resource. A stored role
+    # may lack the second mark, so a user without a wildcard is bound too.
     - name: no-wildcard
       expression: >-
         authorizer.group('kube-escalate').resource('direct-escalations')

@@ -15,7 +15,7 @@
 {{- with mod $seconds 60 }}{{ . }}s{{ end }}
 {{- end }}
 
-{{/* The settings with their defaults. Earlier plug-ins refuse newer members, so those that say nothing are left out. */}}
+{{/* The settings with their defaults. Members that say nothing are left out. */}}
 {{- define "connector.settings" -}}
 {{- $settings := dict "user_name" "username" "user_prefix" "" "max_duration" "24h" "lease" "1m"
   "cluster_roles" list "namespaces" dict "deployment" nil }}
