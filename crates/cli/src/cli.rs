@@ -59,7 +59,7 @@ pub(crate) enum Verb {
     #[command(subcommand)]
     Catalog(cmd::manage::catalog::Verb),
     /// Applications and their permissions
-    #[command(subcommand, name = "application", alias = "integration")]
+    #[command(subcommand, name = "application")]
     Integration(cmd::manage::integration::Verb),
     /// Install, upgrade, uninstall and call modules
     #[command(subcommand)]

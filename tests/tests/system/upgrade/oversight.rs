@@ -122,7 +122,7 @@ async fn pending_request_and_open_review_are_answered_at_their_time() {
     let request = upgraded.run("request ls --to-answer -o name");
     let review = upgraded.run("review ls --state open -o name").trim().to_owned();
 
-    upgraded.run(&format!("request grant {}", request.trim()));
+    upgraded.run(&format!("request approve {}", request.trim()));
     upgraded.run(&format!("review revoke {review} 1"));
 
     assert_eq!(upgraded.run("check noor minecraft.server.restart server:harbour").trim(), "yes");

@@ -109,7 +109,7 @@ pub(crate) struct Args {
 #[derive(Debug, Default, PartialEq, clap::Args)]
 struct RequestArgs {
     /// How long, such as 30m; by default 1h. A duration above the maximum is shortened
-    #[arg(long = "for", alias = "duration")]
+    #[arg(long = "for")]
     #[arg(value_name = "DURATION", value_parser = parse_seconds, allow_hyphen_values = true)]
     seconds: Option<u32>,
     /// A reference to another system, such as INC-42
@@ -168,7 +168,7 @@ enum Verb {
     /// Approve a request
     Approve(ApproveArgs),
     /// Decline a request
-    #[command(name = "decline", alias = "deny")]
+    #[command(name = "decline")]
     Deny(IdArg),
     /// Begin an approved escalation that has an activation window
     Activate(OwnArg),

@@ -51,11 +51,8 @@ pub(crate) struct Args {
     /// Refuse unless the app has this sequence; 0 before its first deploy
     #[arg(long, value_name = "SEQUENCE")]
     expect_sequence: Option<u64>,
-    /// Only say what would change
-    #[arg(long, hide = true)]
-    dry_run: bool,
     /// Wait until every live node has applied the version, and fail if one refuses it; by default for at most 2m
-    #[arg(long, value_name = "DURATION", value_parser = wait::parse_time, conflicts_with = "dry_run")]
+    #[arg(long, value_name = "DURATION", value_parser = wait::parse_time)]
     #[arg(num_args = 0..=1, default_missing_value = "2m")]
     wait: Option<u32>,
     #[command(subcommand)]
@@ -65,7 +62,7 @@ pub(crate) struct Args {
 impl Args {
     fn has_options(&self) -> bool {
         let names_classes = !(self.actor.is_empty() && self.access.is_empty() && self.config.is_empty());
-        let has_terms = self.bucket.is_some() || self.expect_sequence.is_some() || self.dry_run;
+        let has_terms = self.bucket.is_some() || self.expect_sequence.is_some();
         let goes_back = self.rollback || self.to.is_some() || self.allow_reopen;
         names_classes || has_terms || goes_back || self.wait.is_some()
     }
@@ -77,7 +74,7 @@ pub(crate) async fn run(app: &App, mut args: Args) -> Outcome {
         (None, Some(verb)) if !args.has_options() => return verbs::run(app, verb).await,
         _ => return Err(Failure::usage("`ls`, `show`, `diff` and `collect` come before their options")),
     };
-    let dry_run = args.dry_run || app.is_preview();
+    let dry_run = app.is_preview();
     let expected_sequence = args.expect_sequence;
     let client = app.client()?;
     let bucket = args.bucket.as_deref().map(input::bucket_address);

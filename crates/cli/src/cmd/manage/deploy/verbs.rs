@@ -104,9 +104,6 @@ pub(super) enum Verb {
         /// Delete only versions that are at least this old, such as 30m or 0; by default 1h
         #[arg(long, value_name = "DURATION", value_parser = parse_age)]
         older_than: Option<u32>,
-        /// Only say what would be deleted
-        #[arg(long, hide = true)]
-        dry_run: bool,
     },
 }
 
@@ -127,8 +124,8 @@ pub(super) async fn run(app: &App, verb: Verb) -> Outcome {
             app.out.value(&body, || table(&CLASS, &body, "/classes"))?;
         }
         Verb::Diff { app: name, from, to } => diff(app, client, &name, from, to).await?,
-        Verb::Collect { app: name, keep, older_than, dry_run } => {
-            let dry_run = dry_run || app.is_preview();
+        Verb::Collect { app: name, keep, older_than } => {
+            let dry_run = app.is_preview();
             collect(app, client, &name, &CollectRequest { keep, older_than_seconds: older_than, dry_run })
                 .await?;
         }

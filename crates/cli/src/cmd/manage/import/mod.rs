@@ -57,8 +57,8 @@ pub(crate) struct Args {
     /// Format of the file [default: by its extension]
     #[arg(long, value_enum)]
     format: Option<FileFormat>,
-    /// Show what each line would do, without changing anything
-    #[arg(long, hide = true)]
+    /// Whether `--preview` was given.
+    #[arg(skip)]
     dry_run: bool,
     /// Also update existing entries that differ from the file. Otherwise the differences are only reported
     #[arg(long)]
@@ -139,7 +139,7 @@ pub(crate) async fn run(app: &App, mut verb: Verb) -> Outcome {
         Verb::Groups(args) => &mut args.users.import,
         Verb::Objects(args) | Verb::Grants(args) => args,
     };
-    args.dry_run |= app.is_preview();
+    args.dry_run = app.is_preview();
     match verb {
         Verb::Users(args) => directory::import_users(app, &args).await,
         Verb::Groups(args) => directory::import_groups(app, &args).await,

@@ -93,7 +93,7 @@ pub(super) async fn approve(app: &App, mut client: Client, approval: Approval) -
     }
 }
 
-pub(super) async fn grant(app: &App, client: &Client, id: &str, seconds: Option<u32>) -> Outcome<()> {
+async fn grant(app: &App, client: &Client, id: &str, seconds: Option<u32>) -> Outcome<()> {
     let yes = AccessRequestGrant { seconds, reason: app.reason().unwrap_or_default() };
     let response = client.post(&route(&["access-requests", id, "grant"])?, &yes).await?;
     app.report_change("Request", "approved", &REQUEST, &response.body)

@@ -53,15 +53,6 @@ pub(crate) enum Verb {
     },
     /// Approve a request
     Approve(answer::Approval),
-    /// The earlier spelling of `approve`, which only warns of a deny
-    #[command(hide = true)]
-    Grant {
-        /// Id of the request
-        id: String,
-        /// The longest that the grant lasts, such as 4h [default: as it was asked for]
-        #[arg(long = "for", value_name = "DURATION", value_parser = parse_seconds, allow_hyphen_values = true)]
-        seconds: Option<u32>,
-    },
     /// Decline a request. `--reason` says why
     Decline {
         /// Id of the request
@@ -85,7 +76,7 @@ pub(crate) struct Ask {
     #[arg(short, long = "permission", value_name = "PERMISSION", value_parser = parse_permission::<PermissionKey>)]
     permissions: Vec<PermissionKey>,
     /// How long the access lasts once it is approved, such as 4h [default: no end]
-    #[arg(long = "for", alias = "until")]
+    #[arg(long = "for")]
     #[arg(value_name = "DURATION", value_parser = parse_seconds, allow_hyphen_values = true)]
     seconds: Option<u32>,
     /// Whom to ask. `any` uses an eligibility that fits, and otherwise asks an owner [default: any; with `-o`, owner]
@@ -101,7 +92,6 @@ pub(crate) async fn run(app: &App, verb: Verb) -> Outcome {
         Verb::Ls(args) => list::run(app, &client, args).await?,
         Verb::Show { id } => answer::show(app, &client, &id).await?,
         Verb::Approve(approval) => answer::approve(app, client, approval).await?,
-        Verb::Grant { id, seconds } => answer::grant(app, &client, &id, seconds).await?,
         Verb::Decline { id } => answer::decline(app, &client, &id).await?,
         Verb::Withdraw { id } => answer::withdraw(app, &client, &id).await?,
     }
