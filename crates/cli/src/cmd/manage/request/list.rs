@@ -41,13 +41,6 @@ pub(super) enum Kind {
     Any,
 }
 
-impl Kind {
-    /// The two kinds have different members, and programs expect those of a request to an owner.
-    pub(super) fn or_default(given: Option<Self>, app: &App) -> Self {
-        given.unwrap_or(if app.out.format() == Format::Table { Self::Any } else { Self::Owner })
-    }
-}
-
 #[derive(Debug, clap::Args)]
 pub(crate) struct Args {
     /// Only your own
@@ -59,15 +52,15 @@ pub(crate) struct Args {
     /// Only those in this state
     #[arg(long, value_parser = ["pending", "granted", "declined", "withdrawn", "lapsed"])]
     state: Option<String>,
-    /// Only requests to an owner, or only requests by an eligibility [default: any; with `-o`, owner]
-    #[arg(long, value_enum)]
-    kind: Option<Kind>,
+    /// Only requests to an owner, or only requests by an eligibility
+    #[arg(long, value_enum, default_value = "any")]
+    kind: Kind,
     #[command(flatten)]
     limit: LimitArgs,
 }
 
 pub(super) async fn run(app: &App, client: &Client, args: Args) -> Outcome<()> {
-    let kind = Kind::or_default(args.kind, app);
+    let kind = args.kind;
     let limit = args.limit.limit;
     let mut found = Rows::default();
     if kind != Kind::Eligibility {

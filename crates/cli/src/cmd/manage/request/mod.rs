@@ -79,9 +79,9 @@ pub(crate) struct Ask {
     #[arg(long = "for")]
     #[arg(value_name = "DURATION", value_parser = parse_seconds, allow_hyphen_values = true)]
     seconds: Option<u32>,
-    /// Whom to ask. `any` uses an eligibility that fits, and otherwise asks an owner [default: any; with `-o`, owner]
-    #[arg(long, value_enum)]
-    kind: Option<Kind>,
+    /// Whom to ask. `any` uses an eligibility that fits, and otherwise asks an owner
+    #[arg(long, value_enum, default_value = "any")]
+    kind: Kind,
 }
 
 pub(crate) async fn run(app: &App, verb: Verb) -> Outcome {
@@ -108,7 +108,7 @@ async fn ask(app: &App, client: &Client, args: Ask) -> Outcome<()> {
         ..EscalationCreate::default()
     };
     let names_role_and_length = args.role.is_some() && args.seconds.is_some();
-    let uses_eligibility = match Kind::or_default(args.kind, app) {
+    let uses_eligibility = match args.kind {
         Kind::Owner => false,
         Kind::Any => names_role_and_length && fits_eligibility(client, &by_eligibility).await?,
         Kind::Eligibility if names_role_and_length => true,
