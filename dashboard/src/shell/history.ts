@@ -3,7 +3,7 @@
 import { presentAddress } from "./redirects";
 import { store } from "./store";
 
-/** Returns the browser's address, after it has replaced an address of an earlier release. */
+/** Returns the browser's address, after it has replaced an address that has moved. */
 function inBrowser(): string {
   const typed = location.hash.slice(1) || "/";
   const present = presentAddress(typed);

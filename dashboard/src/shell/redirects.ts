@@ -1,17 +1,8 @@
-// The addresses of earlier releases. People have them in bookmarks and e-mails, and gateways still send users to some.
+// During a rolling upgrade, servers of release 0.6.0 put these addresses into e-mails and the redirects of gateways.
 
 const MOVED: [earlier: RegExp, present: string][] = [
   [/^\/access-requests(?=\/|$)/, "/requests"],
   [/^\/ask$/, "/requests?ask=1"],
-  [/^\/(integrations|services|catalog)$|^\/modules(?=\/|$)/, "/applications"],
-  [/^\/(today|my-access)$/, "/"],
-  [/^\/invitations$/, "/people?state=invited"],
-  [/^\/agents$/, "/system/agents"],
-  [/^\/apps(?=\/|$)/, "/system/deploys"],
-  [/^\/(settings|account\/sign-ins)$/, "/account"],
-  [/^(\/people\/[^/]+)\/permissions$/, "$1"],
-  [/^(\/people\/[^/]+)\/(sessions|tokens)$/, "$1/sign-ins"],
-  [/^(\/people\/[^/]+)\/decisions$/, "$1/history"],
 ];
 
 /** Returns where an address leads today, with its query. */

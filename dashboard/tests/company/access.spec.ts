@@ -59,7 +59,7 @@ test("who may do what leaves no one out, a person's page has all they may do, an
   await expect(report.getByRole("row", { name: /Allowed Game operator Operations no end/ })).toHaveCount(4);
   await expect(report.getByRole("row", { name: /Denied/ })).toContainText(/Restart a server.*Europe.*until/);
   await ada.inspect("person-report");
-  await ada.open("/people/mia.novak/permissions");
+  await ada.open("/people/mia.novak");
   await expect(ada.section("What Mia Novák owns")).toContainText("Europe / Staging / Survival");
   await expect(ada.section("What Mia Novák may ask for")).toContainText("Server admin on Europe / Production");
   const own = await ada.download("Export");

@@ -3,23 +3,8 @@
 import { expect, test } from "../support/test";
 
 const MOVED = {
-  "/today": "/",
-  "/my-access": "/",
-  "/invitations?q=li": "/people?state=invited&q=li",
   "/access-requests": "/requests",
   "/ask?object=folder:eu": "/requests?ask=1&object=folder:eu",
-  "/integrations": "/applications",
-  "/modules": "/applications",
-  "/modules/notes": "/applications/notes",
-  "/services?q=panel": "/applications?q=panel",
-  "/catalog": "/applications",
-  "/agents": "/system/agents",
-  "/apps/acme/chat/1/2": "/system/deploys/acme/chat/1/2",
-  "/settings": "/account",
-  "/account/sign-ins": "/account",
-  "/people/mia.novak/permissions?object=folder:eu": "/people/mia.novak?object=folder:eu",
-  "/people/mia.novak/sessions": "/people/mia.novak/sign-ins",
-  "/people/mia.novak/decisions": "/people/mia.novak/history",
 };
 
 test("earlier addresses lead on with their query, and a move warns of a namesake", async ({ site, company: ada }) => {

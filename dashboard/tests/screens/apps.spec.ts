@@ -26,7 +26,7 @@ async function switchInBucket(app: string, component: Buffer) {
 test("a node falls behind, and an app is rolled back only as it was previewed", async ({ site, browse }) => {
   await site.setUp();
   const ada = await browse("ada");
-  await ada.open("/apps");
+  await ada.open("/system/deploys");
   await expect(ada.main).toContainText("This server has no bucket for apps.");
   await ada.inspect("apps-off");
   const bucket = join(site.folder, "bucket");
@@ -55,7 +55,7 @@ test("a node falls behind, and an app is rolled back only as it was previewed", 
   await ada.inspect("app");
   await ada.follow("Differences: sequence 2");
   await expect(ada.row(/The access rule changes/)).toContainText("open → existing");
-  await ada.open("/apps");
+  await ada.open("/system/deploys");
   await expect(ada.row(/acme\/chat/)).toContainText("1 of 1 is behind");
   await ada.inspect("apps");
   await ada.follow("acme/chat");

@@ -26,7 +26,7 @@ async function takeRecoveryCodes(user: User, picture?: string): Promise<string[]
 
 /** Opens a form whose saving needs a fresh proof, because it makes a credential of an administrator. */
 async function fillAndSave(user: User) {
-  await user.open("/people/deploys/tokens");
+  await user.open("/people/deploys/sign-ins");
   await user.press("New token");
   await user.type("Name", "pipeline");
   await user.type("Reason, kept in the history", REASON);

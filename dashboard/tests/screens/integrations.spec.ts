@@ -43,7 +43,7 @@ test("an integration is created, acts for its user, and is changed and removed",
   await ada.follow("docs:alice", ada.row(/alice/));
   await expect(ada.main).toContainText("User of docs");
 
-  await ada.open("/integrations");
+  await ada.open("/applications");
   await ada.press("Edit: docs");
   await ada.type("Quota: Users", "50");
   await ada.inspect("integration-edit");

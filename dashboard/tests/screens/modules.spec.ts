@@ -19,7 +19,7 @@ const runAgent = (site: Installation) => site.run([built("charter-agent"), "run"
 
 /** Returns the agent, and the port of its one game. */
 async function enrollNode(site: Installation, ada: User) {
-  await ada.open("/agents");
+  await ada.open("/system/agents");
   await ada.press("Enroll a node");
   await ada.type("Name", "eu-1");
   const token = await ada.copySecret("Make its token");
@@ -214,7 +214,7 @@ test("a game server runs on an enrolled node with all its screens, and its modul
   await restoreBackup(site, ada);
   if (input === "mouse") await backUpWhileNodeIsAway(site, ada, agent);
 
-  await ada.open("/agents");
+  await ada.open("/system/agents");
   await expect(ada.row(/island/)).toContainText(/Stopped.*eu-1/);
   await ada.inspect("agents");
   await ada.press("New game server");
@@ -241,7 +241,7 @@ test("a game server runs on an enrolled node with all its screens, and its modul
   await ada.confirm("Uninstall");
   await ada.sees("minetest is not installed");
 
-  await ada.open("/agents");
+  await ada.open("/system/agents");
   for (const action of ["Revoke", "Remove"]) {
     await ada.press(`${action}: eu-1`);
     await ada.type("Type “eu-1” to confirm", "eu-1");

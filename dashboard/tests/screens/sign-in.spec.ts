@@ -19,7 +19,7 @@ async function invite(ada: User, name: string): Promise<string> {
 }
 
 test("an invited person chooses a password, and gets in again by a reset", async ({ site, ada, browse }) => {
-  await ada.open("/invitations");
+  await ada.open("/people?state=invited");
   const outdated = await invite(ada, "Grace Hopper");
   await invite(ada, "By Mistake");
   await ada.inspect("invitations");
@@ -240,7 +240,7 @@ test.describe("with an identity provider", () => {
     await ada.change("Unlink");
     await kiosk.sees("Sign in");
 
-    await ada.open("/invitations");
+    await ada.open("/people?state=invited");
     const grace = await browse();
     await grace.page.goto(await invite(ada, "Grace Hopper"));
     await grace.press("Continue with Example");

@@ -12,5 +12,5 @@ pub(crate) fn page(app: &App, access: &Access) -> Option<String> {
     let charter =
         app.config.public_url.as_ref().filter(|_| app.control.limits().access_requests_a_day > 0)?;
     let name = utf8_percent_encode(name, NON_ALPHANUMERIC);
-    Some(format!("{charter}/#/ask?object={object_type}:{name}&permission={key}"))
+    Some(format!("{charter}/#/requests?ask=1&object={object_type}:{name}&permission={key}"))
 }

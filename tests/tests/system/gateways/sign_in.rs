@@ -238,7 +238,7 @@ async fn refused_browser_is_sent_to_ask_whether_or_not_the_object_exists() {
 
     for name in ["creative", "missing"] {
         let refused = open(&gateway, APP, &format!("/servers/{name}"), &session).await;
-        let page = format!("/#/ask?object=server:{name}&permission=minecraft.server.read");
+        let page = format!("/#/requests?ask=1&object=server:{name}&permission=minecraft.server.read");
         assert!(location(&refused).ends_with(&page), "{}", location(&refused));
     }
     assert_eq!(open(&gateway, APP, PAGE, &session).await.status, 200);

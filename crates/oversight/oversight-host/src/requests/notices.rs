@@ -113,7 +113,7 @@ async fn answerers(control: &ControlPlane, policy: &Arc<Policy>, request: &Acces
 fn text_of(control: &ControlPlane, policy: &Policy, request: &AccessRequest, news: &News) -> String {
     let asked = &request.asked;
     let id = request.id();
-    let link = control.accounts().public_url().map(|url| format!("    {url}/#/access-requests/{id}\n"));
+    let link = control.accounts().public_url().map(|url| format!("    {url}/#/requests/{id}\n"));
     let command = suggested_command!("charter request show {}", id);
     format!(
         "{}\n\nAccess: {} on {}\nLength: {}\nReason: {}\n\n{}    {command}\n",
