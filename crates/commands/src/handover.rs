@@ -97,7 +97,7 @@ impl HandOver {
 }
 
 /// Hands an account over with the identity and the address that it has, unless the account is confirmed already. Only a
-/// permanent administrator sends it for another user.
+/// permanent administrator sends it.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ConfirmIdentity {
     /// The user whose identity is confirmed.
@@ -106,16 +106,8 @@ pub struct ConfirmIdentity {
 
 impl Decide for ConfirmIdentity {
     fn decide(&self, policy: &Policy, ctx: &mut Context<'_>) -> Result<CommandEvents, Refusal> {
-        let is_own = ctx.caller.user() == Some(self.user);
-        if !is_own {
-            require_global(policy, ctx, CorePermission::UserEdit)?;
-            require_administrator(policy, ctx, RequiredDuration::Until(None))?;
-        } else if ctx.caller.token().is_some() {
-            return Err(Refusal::new(
-                Code::SessionRequired,
-                "a token can't confirm an identity: sign in first",
-            ));
-        }
+        require_global(policy, ctx, CorePermission::UserEdit)?;
+        require_administrator(policy, ctx, RequiredDuration::Until(None))?;
         let user = find_existing_user(policy, self.user)?;
         if user.profile.is_none_or(|profile| profile.identity.is_none()) {
             return Err(Refusal::for_field(
@@ -126,9 +118,6 @@ impl Decide for ConfirmIdentity {
         }
         if policy.is_confirmed(user.id, ctx.now) {
             return Ok(CommandEvents::unchanged());
-        }
-        if is_own {
-            return Err(own_account_refusal());
         }
         HandOver { user: user.id, profile: None, has_password: false }.decide(policy, ctx)
     }

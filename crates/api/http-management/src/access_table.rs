@@ -12,7 +12,6 @@ use crate::{
         audit, audit_commands, break_glass_history, diff, home_history, periods, preview, transparency_log,
         undo,
     },
-    revision::REVISION,
     sign_in::{attempt, oidc, proofs, provider_sign_out, session, setup, terminal, visitors},
     upkeep::{backups, clock, keys, operations, projections},
 };
@@ -56,7 +55,6 @@ static ROUTES: &[Route] = routes! {
     write  POST   "/api/v1/user/me/tokens", SignedIn, [], tokens::issue_own;
     write  POST   "/api/v1/user/me/tokens/renew", SignedIn, [], tokens::renew + ForIntegrations;
     write  DELETE "/api/v1/user/me/tokens/{id}", SignedIn, [], tokens::revoke_own;
-    write  POST   "/api/v1/user/me/identity/confirm", SignedIn, [], me::confirm_identity;
 
     read   GET    "/api/v1/users", Key(CorePermission::UserRead),
            [LIMIT, CURSOR, search::TEXT, search::SORT_USERS, search::KIND, search::STATUS, search::GROUP,
@@ -98,7 +96,7 @@ static ROUTES: &[Route] = routes! {
             AS_OF],
            permissions::list;
     write  PUT    "/api/v1/catalog/{namespace}", Key(CorePermission::ModuleInstall),
-           [REVISION, catalog_file::DRY_RUN], catalog_file::put + ForIntegrations;
+           [catalog_file::DRY_RUN], catalog_file::put + ForIntegrations;
     write  POST   "/api/v1/catalog", Key(CorePermission::ModuleInstall),
            [catalog_file::DRY_RUN], catalog_file::post + ForIntegrations;
     read   POST   "/api/v1/catalog-document", Key(CorePermission::ModuleInstall), [], catalog_file::read;
@@ -120,10 +118,10 @@ static ROUTES: &[Route] = routes! {
 
     read   GET    "/api/v1/roles", Key(CorePermission::RoleRead),
            [LIMIT, CURSOR, search::TEXT, search::SORT, search::ROLE_SCOPE, homes::HOME, AS_OF], roles::list + ForUsers;
-    write  POST   "/api/v1/roles", Key(CorePermission::RoleCreate), [REVISION], roles::create + ForUsers;
+    write  POST   "/api/v1/roles", Key(CorePermission::RoleCreate), [], roles::create + ForUsers;
     read   GET    "/api/v1/roles/{id}", Key(CorePermission::RoleRead), [AS_OF], roles::get + ForUsers + Names("role");
     change PATCH  "/api/v1/roles/{id}", Key(CorePermission::RoleEdit),
-           [REVISION], roles::patch + ForUsers + Names("role");
+           [], roles::patch + ForUsers + Names("role");
     change DELETE "/api/v1/roles/{id}", Key(CorePermission::RoleDelete), [], roles::delete + ForUsers + Names("role");
 
     read   GET    "/api/v1/groups", Key(CorePermission::GroupRead),

@@ -11,7 +11,6 @@ mod applications;
 mod first_application;
 mod history;
 mod own_resources;
-mod revision;
 mod sign_in;
 mod upkeep;
 mod views;

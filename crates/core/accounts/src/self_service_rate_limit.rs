@@ -26,7 +26,6 @@ pub(crate) fn limit_own_changes(
 fn is_own(policy: &Policy, command: &Command, caller: UserId, now: Timestamp) -> bool {
     match command {
         Command::EditUser(command) => command.user == caller,
-        Command::ConfirmIdentity(command) => command.user == caller,
         Command::ChangePassword(command) => command.user == caller,
         Command::UseResetLink(command) => command.user == caller,
         Command::IssueToken(command) => command.user == caller,

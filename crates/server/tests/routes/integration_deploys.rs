@@ -11,12 +11,16 @@ const PRINT: &str = "docs.doc.print";
 async fn state_catalog(docs: &Docs, revision: u32, more_keys: &[&str]) -> Reply {
     let keys = [READ, "docs.doc.create", "docs.doc.manage"].iter().chain(more_keys);
     let permissions: Vec<Value> = keys.map(|key| json!({"key": key, "object_types": ["doc"]})).collect();
-    docs.send("PUT", &format!("/catalog/docs?revision={revision}"), json!({"permissions": permissions})).await
+    docs.send("PUT", "/catalog/docs", json!({"revision": revision, "permissions": permissions})).await
 }
 
 async fn state_editor(docs: &Docs, revision: u32, permissions: &[&str]) -> Reply {
-    docs.send("PATCH", &format!("/roles/editor?revision={revision}"), json!({"permissions": permissions}))
-        .await
+    let role = json!({"slug": "editor", "permissions": permissions, "revision": revision});
+    docs.send("POST", "/changes", json!({"changes": [{"role": role}]})).await
+}
+
+async fn editor_permissions(docs: &Docs) -> Value {
+    docs.send("GET", "/roles/editor", Value::Null).await.ok(200).body["permissions"].clone()
 }
 
 #[tokio::test]
@@ -26,28 +30,23 @@ async fn process_that_starts_late_changes_neither_the_catalog_nor_a_role() {
     state_editor(&docs, 2, &[READ, PRINT]).await.ok(200);
     let head = docs.api.head();
 
-    let late = state_catalog(&docs, 1, &[]).await.refused(412, "stale");
-    state_editor(&docs, 1, &[READ]).await.refused(412, "stale");
-    let role = json!({"slug": "dropped", "scope": "object", "permissions": [READ]});
-    docs.send("POST", "/roles?revision=1", role.clone()).await.refused(412, "stale");
-    state_editor(&docs, 2, &[READ, PRINT]).await.ok(200);
+    let late = state_catalog(&docs, 1, &[]).await.ok(200);
+    state_editor(&docs, 1, &[READ]).await.ok(200);
 
-    assert_eq!(late.body["field"], "revision");
+    assert_eq!(late.body["outdated"], true);
     docs.api.unchanged_since(head);
-    assert_eq!(state_editor(&docs, 3, &[READ]).await.ok(200).body["permissions"], json!([READ]));
-    docs.send("POST", "/roles?revision=3", role).await.ok(201);
+    state_editor(&docs, 3, &[READ]).await.ok(200);
+    assert_eq!(editor_permissions(&docs).await, json!([READ]));
 }
 
 #[tokio::test]
-async fn refused_request_records_no_revision_and_only_an_integration_has_one() {
+async fn refused_request_records_no_revision() {
     let docs = Docs::new().await;
 
     state_editor(&docs, 9, &["docs.doc.mistyped"]).await.refused(422, "unknown_permission");
-    let by_administrator =
-        docs.api.admin("PATCH", "/roles/docs.editor?revision=9", json!({"name": "E"})).await;
-
-    by_administrator.refused(403, "integration_boundary");
     state_editor(&docs, 1, &[READ]).await.ok(200);
+
+    assert_eq!(editor_permissions(&docs).await, json!([READ]));
 }
 
 #[tokio::test]
@@ -56,5 +55,19 @@ async fn revision_of_one_integration_does_not_bind_another() {
     state_editor(&docs, 9, &[READ]).await.ok(200);
     let other = create_empty(&docs.api, "other").await;
 
-    docs.api.by(&other, "PUT", "/catalog/other?revision=1", json!({"permissions": []})).await.ok(200);
+    let applied =
+        docs.api.by(&other, "PUT", "/catalog/other", json!({"revision": 1, "permissions": []})).await;
+
+    assert_ne!(applied.ok(200).body["outdated"], true);
+}
+
+#[tokio::test]
+async fn revision_in_the_query_is_refused_and_not_ignored() {
+    let docs = Docs::new().await;
+    let head = docs.api.head();
+
+    let reply = docs.send("PATCH", "/roles/editor?revision=1", json!({"permissions": [READ]})).await;
+
+    assert_eq!((reply.status, &reply.body["field"]), (400, &json!("revision")), "{}", reply.text);
+    docs.api.unchanged_since(head);
 }

@@ -250,11 +250,6 @@ async fn preview_of_every_change_agrees_with_its_effect() {
     let token = issued["token"]["id"].as_str().unwrap();
     assert_preview_agrees(&api, &alice, "DELETE", &format!("/user/me/tokens/{token}"), Value::Null).await;
     note("DELETE", "/user/me/tokens/{id}");
-    let identity = json!({"issuer": "https://id.example.org", "subject": "a"});
-    api.admin("PUT", "/users/alice/identity", identity).await.ok(200);
-    let alice = api.sign_in("alice").await;
-    assert_preview_agrees(&api, &alice, "POST", "/user/me/identity/confirm", Value::Null).await;
-    note("POST", "/user/me/identity/confirm");
     let own = api.token(api.id_of("alice"), None).await;
     assert_preview_agrees(&api, &own, "POST", "/user/me/tokens/renew", Value::Null).await;
     note("POST", "/user/me/tokens/renew");

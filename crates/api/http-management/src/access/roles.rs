@@ -1,7 +1,7 @@
 //! The routes for roles.
 
 use super::homes;
-use crate::{own_resources, revision::with_revision, views};
+use crate::{own_resources, views};
 use charter_api_types as dto;
 use charter_commands::{ChangeRole, Code, CreateRole, DeleteRole};
 use charter_control::Receipt;
@@ -109,10 +109,7 @@ pub(crate) async fn create(request: AuthenticatedRequest, body: Body<RoleCreate>
         scope: new.scope,
         permissions: new.permissions,
     };
-    let receipt = request
-        .submit(with_revision(&request, command)?, hash)
-        .await
-        .map_err(|problem| naming_home(problem, &new.slug))?;
+    let receipt = request.submit(command, hash).await.map_err(|problem| naming_home(problem, &new.slug))?;
     let id = RoleId::new(receipt.created.ok_or_else(Problem::internal)?);
     let mut role = role_after(&request, &receipt, id).await?;
     role.warnings = warnings::for_role(&request, &role.permissions);
@@ -145,7 +142,7 @@ pub(crate) async fn patch(
         None => (Vec::new(), Vec::new()),
     };
     let command = ChangeRole { role: role.id, name: body.value.name, add, remove };
-    let receipt = request.submit(with_revision(&request, command)?, body.hash).await?;
+    let receipt = request.submit(command, body.hash).await?;
     let mut role = role_after(&request, &receipt, role.id).await?;
     role.warnings = warnings::for_role(&request, &role.permissions);
     let changed_at = role.changed_at;

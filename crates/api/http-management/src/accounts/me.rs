@@ -7,11 +7,10 @@ use crate::{
 };
 use axum::http::header;
 use charter_api_types as dto;
-use charter_commands::ConfirmIdentity;
 use charter_control::SecretText;
 use charter_events::{Pattern, Scope};
 use charter_http_core::{
-    body::{Body, NoBody},
+    body::Body,
     cookies, describe,
     request_context::{AuthenticatedRequest, prefers},
     response::{ApiResponse, ApiResult},
@@ -36,7 +35,7 @@ pub(crate) async fn me(request: AuthenticatedRequest) -> ApiResult<dto::CurrentU
         user: names.user(request.user),
         email: profile.and_then(|profile| profile.email.clone()),
         identity: profile.and_then(|profile| profile.identity.clone()).map(Into::into),
-        names: Some(own_names),
+        names: own_names,
         administrator: is_unlimited && request.policy.is_administrator(request.user, request.now),
         must_add_factor: request.app.control.accounts().must_add_factor(&request.authenticated),
         permissions: entries
@@ -102,17 +101,6 @@ pub(crate) async fn change_password(
         return Ok(ApiResponse::ok(version, session::with_secret(&request.app, session).await));
     }
     Ok(ApiResponse::no_content(version))
-}
-
-/// Checks that the caller's linked account needs no confirmation.
-///
-/// It changes nothing. If the account has a keeper who is not trusted, the response is 409 `invalid_state`, because
-/// only another user can hand the account over.
-#[describe(operation_id = "confirm_identity", tag = "me",
-    responses((status = 204, description = "The account is confirmed")))]
-pub(crate) async fn confirm_identity(request: AuthenticatedRequest, body: NoBody) -> ApiResult<()> {
-    let receipt = request.submit(ConfirmIdentity { user: request.user }, body.hash).await?;
-    Ok(ApiResponse::no_content(receipt.last))
 }
 
 /// Lists what the caller has: the grants to them and to their groups.

@@ -5,7 +5,7 @@ use crate::{
     client::{Client, route},
     cmd::shared::{
         args::ConfirmArgs,
-        names::{user_name, without_user_prefix},
+        names::user_name,
         table_layouts::{IDENTITY, USER},
     },
     example::example,
@@ -39,8 +39,8 @@ pub(crate) enum Verb {
     /// Vouch for the identity and the address of a user. If an untrusted user has opened the account, it is handed
     /// over: its password, tokens, second factors, sessions and escalations end
     Confirm {
-        /// Username, external id or id [default: you]
-        user: Option<String>,
+        /// Username, external id or id
+        user: String,
     },
     /// Unlink a user from their identity. Their sessions end, and they need a password to sign in again
     Remove {
@@ -74,14 +74,9 @@ pub(super) async fn run(app: &App, client: &Client, verb: Verb) -> Outcome<()> {
             )
         }
         Verb::Confirm { user } => {
-            let user = user.filter(|user| user != "me");
-            let of = user.as_deref().map(without_user_prefix);
-            let of = of.map_or_else(|| vec!["user", "me"], |user| vec!["users", user]);
-            client.send(Method::POST, &route(&[&of[..], &["identity", "confirm"]].concat())?).await?;
-            app.out.note(&match user {
-                Some(user) => format!("The identity of {user} is confirmed."),
-                None => "Your identity is confirmed.".to_owned(),
-            });
+            let name = user_name(client, &user).await?;
+            client.send(Method::POST, &route(&["users", &name, "identity", "confirm"])?).await?;
+            app.out.note(&format!("The identity of {user} is confirmed."));
             Ok(())
         }
         Verb::Remove { user, confirm } => {

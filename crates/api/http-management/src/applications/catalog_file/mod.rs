@@ -8,7 +8,6 @@ mod text;
 pub(crate) use command::file_command;
 pub use text::read_catalog_file;
 
-use crate::revision::{REVISION, with_revision};
 use charter_api_types as dto;
 use charter_commands::{ApplyCatalogFile, Code, Command, goals::ItemOutcome};
 use charter_control::{CommandError, PreviewSlot, Request, RequestMeta};
@@ -39,23 +38,14 @@ pub(crate) async fn put(
     body: Body<dto::CatalogDocument>,
 ) -> ApiResult<dto::CatalogApplied> {
     let namespace = path_namespace(&request)?;
-    let Body { value: mut document, hash } = body;
+    let Body { value: document, hash } = body;
     if document.namespace.as_ref().is_some_and(|namespace_in_body| *namespace_in_body != namespace) {
         let detail = "must be the namespace in the path";
         return Err(Problem::invalid_member(Code::OutsideNamespace, "namespace", detail));
     }
-    let in_query: Option<u32> = request.params.number(REVISION)?;
-    if in_query.is_some_and(|revision| *document.revision.get_or_insert(revision) != revision) {
-        return Err(Problem::invalid_member(
-            codes::INVALID_VALUE,
-            "revision",
-            "must be the revision in the query",
-        ));
-    }
     let file = file_command(namespace, document)?;
     let command: Command =
         if file.describes_application() { file.clone().into() } else { file.catalog.clone().into() };
-    let command = with_revision(&request, command)?;
     submit(&request, command, &file, hash).await
 }
 
