@@ -85,7 +85,7 @@ def test_rules_of_a_release_watch_only_its_own_servers(tmp_path: Path) -> None:
     relabelings = monitor["spec"]["endpoints"][0]["relabelings"]
     own = {step["targetLabel"]: step["replacement"] for step in relabelings if "replacement" in step}
     own["namespace"] = monitor["metadata"]["namespace"]
-    other = own | {"namespace": "staging", "installation": "staging/charter"}
+    other = own | {"namespace": "staging"}
 
     def series(name: str, labels: dict[str, str], value: int) -> Json:
         pairs = ",".join(f'{label}="{text}"' for label, text in labels.items())
@@ -95,7 +95,7 @@ def test_rules_of_a_release_watch_only_its_own_servers(tmp_path: Path) -> None:
         return [
             series("charter_policy_version", labels, 9),
             series("charter_ready", labels | {"code": "log_damaged"}, 0),
-            series("charter_escalations_unreviewed", labels | {"namespace": "global"}, 1),
+            series("charter_escalations_unreviewed", labels, 1),
             series("charter_webhook_failing", labels, 1),
         ]
 

@@ -297,7 +297,7 @@ async fn metrics_outlast_a_crash_and_feed_the_dashboard_and_the_alerts() {
     ] {
         assert!(
             before.contains(&format!(
-                r#"charter_escalation{name}{{user="nina",role="viewer",namespace="global",scope="global"}} {value}"#
+                r#"charter_escalation{name}{{user="nina",role="viewer",scope="global"}} {value}"#
             )),
             "{before:?}"
         );

@@ -166,6 +166,6 @@ async fn late_direct_escalation_without_an_account_raises_every_alarm() {
     assert_eq!(alarm["data"]["escalation"]["direct"]["cluster_user"], "omar");
     eventually("the e-mail arrives", 60, async || has_alarm.load(SeqCst)).await.unwrap();
     let metrics = admin.get_text("/metrics").await.unwrap();
-    let labels = r#"user="omar (no account)",role="edit",namespace="cluster:prod",scope="cluster:prod""#;
+    let labels = r#"user="omar (no account)",role="edit",scope="cluster:prod""#;
     assert!(metrics.contains(&format!("charter_escalations_unreviewed{{{labels}}} 1")), "{metrics}");
 }

@@ -23,12 +23,7 @@ pub(crate) fn assert_rules_pass(rules: &str, evaluation_interval: &str, groups: 
 /// Returns the query of a panel as Grafana sends it for a job whose targets have no further labels.
 pub(crate) fn query_of_panel(panel: &Value, job: &str) -> String {
     let query = panel["targets"][0]["expr"].as_str().unwrap();
-    let with_defaults = query.replace(r#"=~"$namespace""#, r#"=~".*""#).replace("$__range", "3d");
-    with_defaults
-        .replace("$job", job)
-        .replace("$cluster", "")
-        .replace("$namespace", "")
-        .replace("$installation", "")
+    query.replace("$__range", "3d").replace("$job", job).replace("$cluster", "").replace("$namespace", "")
 }
 
 pub(super) fn alert_names(rules: &str) -> BTreeSet<String> {
@@ -67,13 +62,12 @@ fn break_glass_between_two_scrapes_fires_the_critical_alert() {
     assert_rules_pass("escalations-alerts.yaml", "1m", &groups);
 }
 
-/// Prometheus renames the metric's `namespace` if the target has one, as every target in Kubernetes does.
 #[test]
 #[ignore = "needs promtool: make test SUITE=protocols"]
 fn alerts_name_each_scope_if_the_target_has_a_namespace() {
     let scopes = ["global", "cluster:prod"];
     let series = scopes.map(|scope| {
-        let labels = format!(r#"namespace="charter-system",exported_namespace="{scope}",scope="{scope}""#);
+        let labels = format!(r#"namespace="charter-system",scope="{scope}""#);
         json!({"series": UNREVIEWED.replace(r#"scope="global""#, &labels), "values": "1x5"})
     });
     let alerts = scopes.map(|scope| {
@@ -177,8 +171,6 @@ fn healthy_installation_does_not_hide_the_fault_of_another() {
         let agents =
             [["charter_agents_connected", "1x70", "5x70"], ["charter_agents_enrolled", "2x70", "5x70"]];
         add("CharterAgentDisconnected", &agents);
-    }
-    for label in ["job", "namespace", "cluster", "installation"] {
         let unreviewed = ["charter_escalations_unreviewed", "0x65 1x5", "3x70"];
         of_escalations.push(only_production_fires(label, &[unreviewed], "CharterBreakGlass"));
     }

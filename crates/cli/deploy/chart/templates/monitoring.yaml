@@ -2,7 +2,6 @@
 {{- $labels := merge (include "charter.labels" . | fromYaml) .Values.monitoring.labels }}
 {{- $monitor := .Values.monitoring.serviceMonitor }}
 {{- $job := printf "%s-servers" $name }}
-{{- $installation := printf "%s/%s" .Release.Namespace $name }}
 {{- if $monitor.enabled }}
 ---
 apiVersion: monitoring.coreos.com/v1
@@ -20,16 +19,13 @@ spec:
       path: /metrics
       scheme: {{ include "charter.scheme" . }}
       interval: {{ $monitor.interval }}
-      {{- /* The label `namespace` of an escalation would otherwise become that of the pod. */}}
-      honorLabels: true
       authorization:
         credentials: {name: {{ $monitor.tokenSecret | quote }}, key: token}
       relabelings:
         {{- /* The alerts compare an instance with its past, and a pod's address changes at each start. */}}
         - {action: replace, sourceLabels: [__meta_kubernetes_pod_name], targetLabel: instance}
-        {{- /* The rules below select by these labels. The job has the name that the operator gives it by default. */}}
+        {{- /* The rules below select by this label. The job has the name that the operator gives it by default. */}}
         - {action: replace, replacement: {{ quote $job }}, targetLabel: job}
-        - {action: replace, replacement: {{ quote $installation }}, targetLabel: installation}
       {{- if .Values.tls.secret }}
       {{- $defaults := dict "serverName" (printf "%s.%s.svc" $name .Release.Namespace) }}
       tlsConfig: {{ merge dict $monitor.tlsConfig $defaults | toJson }}
@@ -52,10 +48,9 @@ spec:
     {{- $selector := printf "{namespace=%q,job=%q}" $.Release.Namespace $job }}
     {{- range $groups }}
     {{- range .rules }}
-    {{- $own := ternary (printf "{installation=%q}" $installation) $selector (contains "charter_escalations_" .expr) }}
     {{- /* Followers run in applications, which have other labels. */}}
     {{- if not (contains "charter_follower_" .expr) }}
-    {{- $limited := regexReplaceAll `\b(charter_[a-z_]+|up|ALERTS)\b` .expr (print "${1}" $own) }}
+    {{- $limited := regexReplaceAll `\b(charter_[a-z_]+|up|ALERTS)\b` .expr (print "${1}" $selector) }}
     {{- $_ := set . "expr" (replace "}{" "," $limited) }}
     {{- end }}
     {{- end }}

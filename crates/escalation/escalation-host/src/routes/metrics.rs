@@ -35,13 +35,7 @@ fn user_label(it: &Escalation, names: &UserNames) -> String {
 }
 
 fn count(it: &Escalation, user: String, now: Timestamp) {
-    // In Kubernetes, Prometheus replaces `namespace` by that of its target. It stays for rules that use it.
-    let labels = [
-        ("user", user),
-        ("role", it.role_name.clone()),
-        ("namespace", it.scope_name.clone()),
-        ("scope", it.scope_name.clone()),
-    ];
+    let labels = [("user", user), ("role", it.role_name.clone()), ("scope", it.scope_name.clone())];
     let state = it.state(now);
     for (name, counts, about) in [
         ("charter_escalations_active", state == State::Active, "Escalations that are active"),
