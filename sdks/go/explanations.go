@@ -23,7 +23,7 @@ type Explanation struct {
 type Decision struct {
 	Allowed bool `json:"allowed"`
 	// Because is the reason, such as "grant", "ceiling" or "not_set".
-	Because string `json:"because"`
+	Because string `json:"reason_code"`
 }
 
 // EffectivePermissions has the state of each permission of the catalog, for one user on one object.
@@ -38,7 +38,7 @@ type EffectivePermission struct {
 	Permission string `json:"permission"`
 	// State is "allowed", "denied" or "not_set".
 	State   string `json:"state"`
-	Because string `json:"because"`
+	Because string `json:"reason_code"`
 }
 
 // Explain returns a decision with the grants behind it, as far as the user who is acted for may see them.

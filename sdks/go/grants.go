@@ -23,7 +23,7 @@ type Grant struct {
 	NotBefore time.Time `json:"not_before"`
 	ExpiresAt time.Time `json:"expires_at"`
 	// Live says that the grant applies now.
-	Live bool `json:"live"`
+	Live bool `json:"active"`
 	// OwnerGrant says that it is the owner's, which can't be revoked.
 	OwnerGrant bool `json:"owner_grant"`
 }

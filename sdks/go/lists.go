@@ -34,7 +34,7 @@ type Object struct {
 type UserAccess struct {
 	User UserRef `json:"user"`
 	// Because is the reason of the decision, such as "grant".
-	Because string `json:"because"`
+	Because string `json:"reason_code"`
 	// Through has the groups through which the user has the permission.
 	Through []NamedRef `json:"through"`
 	// Grants has the ids of the grants that decide.

@@ -173,7 +173,7 @@ export interface Grant {
   not_before?: string;
   expires_at?: string;
   /** Whether it applies now. */
-  live: boolean;
+  active: boolean;
   /** Whether it is the owner's, which can't be revoked. */
   owner_grant: boolean;
 }

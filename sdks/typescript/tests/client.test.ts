@@ -52,9 +52,9 @@ test("the end of a grant comes back in its filter and in the list of grants", as
   assert.deepEqual((await charter.filter("alice", "docs.doc.read", "doc")).validUntil, expiresAt);
   const grants = [];
   for await (const grant of charter.grants("doc:timed")) {
-    grants.push({ user: grant.subject.user?.external_id, end: grant.expires_at, live: grant.live });
+    grants.push({ user: grant.subject.user?.external_id, end: grant.expires_at, active: grant.active });
   }
-  assert.deepEqual(grants, [{ user: "alice", end: expiresAt.toISOString(), live: true }]);
+  assert.deepEqual(grants, [{ user: "alice", end: expiresAt.toISOString(), active: true }]);
 });
 
 test("users get folders of their own, which are checked and listed with Charter's permissions", async () => {

@@ -102,7 +102,7 @@ async fn check_copied_credentials(server: &Server, ada: &Caller) {
     )
     .await;
     let grace = server.sign_in("grace", PASSWORD).await.unwrap();
-    let own = json!({"name": "ci", "mask": ["core.user.read"]});
+    let own = json!({"name": "ci", "permissions": ["core.user.read"]});
     let limited =
         Caller::new(&server.url, Some(secret(&create(&grace, "/api/v1/user/me/tokens", own).await)));
     for path in ["/api/v1/user/me/sessions", "/api/v1/user/me/tokens"] {

@@ -352,10 +352,12 @@ async fn device_flow_limits_polls_and_succeeds_once() {
     let mut grace = create_linked_user(&admin, "grace").await;
     let anonymous = Caller::new(&server.url, None);
     let device = anonymous.post("/api/v1/session/device", &json!({})).await.unwrap().expect(200).unwrap();
-    let handle = device.text("handle").unwrap().to_owned();
+    let handle = device.text("device_handle").unwrap().to_owned();
     let poll = async || {
-        let response =
-            anonymous.post("/api/v1/session/device/token", &json!({ "handle": handle })).await.unwrap();
+        let response = anonymous
+            .post("/api/v1/session/device/token", &json!({ "device_handle": handle }))
+            .await
+            .unwrap();
         (response.status, response.code().to_owned())
     };
     assert_eq!(poll().await, (409, "authorization_pending".to_owned()));
@@ -366,7 +368,7 @@ async fn device_flow_limits_polls_and_succeeds_once() {
     );
     for wrong in ["", "x", &handle[1..], &format!("{handle}A")] {
         let response =
-            anonymous.post("/api/v1/session/device/token", &json!({ "handle": wrong })).await.unwrap();
+            anonymous.post("/api/v1/session/device/token", &json!({ "device_handle": wrong })).await.unwrap();
         assert_eq!((response.status, response.code()), (410, "expired"), "{wrong}");
     }
     grace.follow(device.text("verification_uri_complete").unwrap(), "nowhere").await.unwrap();
@@ -385,7 +387,7 @@ async fn device_flow_limits_polls_and_succeeds_once() {
     let device = anonymous.post("/api/v1/session/device", &json!({})).await.unwrap().expect(200).unwrap();
     let mut mallory = Browser::new("mallory").unwrap();
     mallory.follow(device.text("verification_uri_complete").unwrap(), "nowhere").await.unwrap();
-    let body = json!({ "handle": device.text("handle").unwrap() });
+    let body = json!({ "device_handle": device.text("device_handle").unwrap() });
     let refused = anonymous.post("/api/v1/session/device/token", &body).await.unwrap();
     assert_eq!((refused.status, refused.code()), (403, "identity_unknown"));
     server.stop().unwrap();
@@ -404,7 +406,7 @@ async fn routes_without_provider_return_oidc_not_configured() {
     }
     for (path, body) in [
         ("/api/v1/session/device", json!({})),
-        ("/api/v1/session/device/token", json!({"handle": "x"})),
+        ("/api/v1/session/device/token", json!({"device_handle": "x"})),
         ("/api/v1/invitations/oidc", json!({"secret": "x"})),
     ] {
         let response = anonymous.post(path, &body).await.unwrap();

@@ -233,8 +233,9 @@ async fn sign_in_at_provider(server: &str, canaries: &mut Vec<Canary>) {
     let code = url.query_pairs().find(|(name, _)| name == "code").map(|(_, code)| code.into_owned()).unwrap();
     let anonymous = Caller::new(server, None);
     let started = anonymous.post("/api/v1/session/device", &json!({})).await.unwrap().expect(200).unwrap();
-    let handle = started.text("handle").unwrap().to_owned();
-    let pending = anonymous.post("/api/v1/session/device/token", &json!({ "handle": handle })).await.unwrap();
+    let handle = started.text("device_handle").unwrap().to_owned();
+    let pending =
+        anonymous.post("/api/v1/session/device/token", &json!({ "device_handle": handle })).await.unwrap();
     assert_eq!(pending.code(), "authorization_pending");
     canaries.extend([
         Canary::new("code of the identity provider", &code),

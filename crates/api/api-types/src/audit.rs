@@ -269,6 +269,6 @@ pub struct AuditResource {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub path: Vec<Option<String>>,
     /// The display name when the event was recorded, if it was another one.
-    #[serde(default, rename = "name_then", skip_serializing_if = "Option::is_none")]
+    #[serde(default, skip_serializing_if = "Option::is_none")]
     pub historical_name: Option<String>,
 }

@@ -35,7 +35,6 @@ pub struct AccessChange {
     #[schema(value_type = String)]
     pub permission: PermissionKey,
     /// The scope of the change.
-    #[serde(rename = "place")]
     pub scope: ChangeScope,
     /// Whether the user gained or lost the permission.
     pub change: Change,

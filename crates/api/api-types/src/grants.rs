@@ -43,7 +43,6 @@ pub struct Grant {
     #[schema(value_type = ChildTypesSchema)]
     pub child_types: ChildTypes,
     /// Whether the grant applies now: it has begun, has not expired, and its user is active.
-    #[serde(rename = "live")]
     pub active: bool,
     /// Whether this is the grant of the object's owner. It can't be revoked, and moves when the object is transferred.
     pub owner_grant: bool,

@@ -92,7 +92,7 @@ pub struct PendingInvitation {
     #[schema(value_type = String, format = DateTime, nullable = false)]
     pub expires_at: Option<Timestamp>,
     /// The status of the e-mail with the link. Absent if the link was not sent by e-mail, or has expired.
-    #[serde(default, rename = "letter", skip_serializing_if = "Option::is_none")]
+    #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub email_status: Option<EmailStatus>,
 }

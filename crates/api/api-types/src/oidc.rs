@@ -54,7 +54,6 @@ pub struct OidcRedirect {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct DeviceAuthorization {
     /// The secret with which the client requests the session.
-    #[serde(rename = "handle")]
     pub device_handle: Secret,
     /// The code that the user enters.
     #[schema(example = "WDJB-MJHT")]
@@ -76,7 +75,6 @@ pub struct DeviceAuthorization {
 #[serde(deny_unknown_fields)]
 pub struct DeviceTokenRequest {
     /// The `device_handle` of the sign-in. It is required.
-    #[serde(rename = "handle", alias = "device_handle")]
     pub device_handle: Secret,
     /// Whether the secret of the session is set as a cookie, for a page of this installation, and not returned.
     #[serde(default, skip_serializing_if = "crate::common::is_false")]

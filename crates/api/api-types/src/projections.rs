@@ -43,7 +43,7 @@ pub struct ProjectionGeneration {
     #[schema(value_type = u64)]
     pub offset: Offset,
     /// The event at which this generation stopped.
-    #[serde(default, rename = "fault", skip_serializing_if = "Option::is_none")]
+    #[serde(default, skip_serializing_if = "Option::is_none")]
     pub error: Option<ProjectionFault>,
     /// When the build of this generation began.
     #[schema(value_type = String, format = DateTime)]

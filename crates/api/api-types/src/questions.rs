@@ -93,7 +93,6 @@ pub struct Decision {
     /// The same as a word: `allow` or `deny`.
     pub verdict: Verdict,
     /// The reason for the decision.
-    #[serde(rename = "because")]
     pub reason_code: DecisionReason,
     /// The scope of the deciding grants.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -191,12 +190,12 @@ pub struct Explanation {
     pub causes: Vec<String>,
     /// Whether the token of this request allows the permission. Present if callers ask about themselves with a token
     /// that is limited to some permissions.
-    #[serde(default, rename = "token_reaches", skip_serializing_if = "Option::is_none")]
+    #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub token_allows: Option<bool>,
     /// The decision without the limits of the token. Present if only the token denies the permission; `grants` then
     /// explains this decision.
-    #[serde(default, rename = "without_token", skip_serializing_if = "Option::is_none")]
+    #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub decision_without_token: Option<Decision>,
     /// What comes close to deciding. Present with `details=true`.
@@ -237,7 +236,6 @@ pub struct UserAccess {
     /// The user.
     pub user: UserRef,
     /// Why the user has the permission.
-    #[serde(rename = "because")]
     pub reason_code: DecisionReason,
     /// The kind of subject that the deciding grants are for.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -252,7 +250,7 @@ pub struct UserAccess {
     #[schema(value_type = Vec<Uuid>)]
     pub grants: Vec<GrantId>,
     /// `false` for the caller, if the token of this request does not allow the permission. Otherwise absent.
-    #[serde(default, rename = "token_reaches", skip_serializing_if = "Option::is_none")]
+    #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub token_allows: Option<bool>,
     /// Present if a wildcard in a platform-wide role gives the permission to a user who is not an administrator.
@@ -375,7 +373,6 @@ pub struct EffectivePermission {
     /// Whether the permission is allowed, denied, or not set.
     pub state: PermissionState,
     /// The reason for the decision.
-    #[serde(rename = "because")]
     pub reason_code: DecisionReason,
     /// The scope of the deciding grants.
     #[serde(default, skip_serializing_if = "Option::is_none")]

@@ -106,7 +106,7 @@ pub struct CurrentUser {
     #[schema(value_type = Option<String>, format = DateTime)]
     pub valid_until: Option<Timestamp>,
     /// The permissions that the token of this request is limited to. Absent if it has no limit.
-    #[serde(default, rename = "mask", skip_serializing_if = "Option::is_none")]
+    #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<Vec<String>>)]
     pub token_permissions: Option<Vec<Pattern>>,
     /// The features that the installation has not used. A user interface can leave out their screens and permissions.
@@ -212,7 +212,7 @@ pub struct TokenRequest {
     pub expires_at: Option<Timestamp>,
     /// The token permissions: the patterns that the token is limited to. Without them, the token allows all that its
     /// user can do.
-    #[serde(default, rename = "mask", alias = "permissions", skip_serializing_if = "Option::is_none")]
+    #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<Vec<String>>, example = json!(["core.decision.read"]))]
     pub permissions: Option<Vec<Pattern>>,
     /// The caller's password. It is required if they signed in more than ten minutes ago.
@@ -238,7 +238,7 @@ pub struct Token {
     pub expires_at: Option<Timestamp>,
     /// The token permissions: the patterns that the token is limited to. Absent if the token allows all that its user
     /// can do.
-    #[serde(default, rename = "mask", skip_serializing_if = "Option::is_none")]
+    #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<Vec<String>>)]
     pub permissions: Option<Vec<Pattern>>,
     /// When the token was last used, accurate to a few minutes.

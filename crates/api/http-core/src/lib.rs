@@ -26,7 +26,6 @@ pub mod public_url;
 pub mod query_params;
 pub mod question_turns;
 pub mod rate_limit;
-pub mod renamed;
 pub mod request_context;
 pub mod response;
 pub mod route;

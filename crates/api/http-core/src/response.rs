@@ -1,6 +1,6 @@
 //! Successful responses: their status, body, and headers such as `Policy-Version` and `ETag`.
 
-use crate::{problem::Problem, renamed::WithBothNames};
+use crate::problem::Problem;
 use axum::{
     body::Body,
     http::{HeaderMap, HeaderName, HeaderValue, StatusCode, header},
@@ -104,7 +104,7 @@ impl JsonText {
     /// 500, if it can't be written.
     pub fn of(body: &impl Serialize) -> Result<Self, Problem> {
         let mut text = Vec::with_capacity(USUAL_BODY_BYTES);
-        serde_json::to_writer(&mut text, &WithBothNames(body)).map_err(|error| {
+        serde_json::to_writer(&mut text, body).map_err(|error| {
             tracing::error!(%error, "a response can't be written as JSON");
             Problem::internal()
         })?;

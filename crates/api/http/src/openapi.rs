@@ -3,6 +3,7 @@
 
 pub(crate) mod for_applications;
 mod generators;
+mod schema_names;
 
 use crate::middleware::ACTING_FOR;
 use charter_api_types::{ProblemBody, ScimError, UndoBlocker};
@@ -10,7 +11,6 @@ use charter_events::envelope::REASON_BYTES_MAX;
 use charter_http_core::{
     codes::CodeTable,
     parameter::{AS_OF, OTHERS, Parameter as DeclaredParameter, Values},
-    renamed,
     request_context::IDEMPOTENCY_KEY_BYTES_MAX,
     rule::{Gate, Mark, RouteRule, TypeKey},
 };
@@ -118,7 +118,7 @@ pub(crate) fn complete_document(mut document: Document, code_tables: &[CodeTable
     let tags: BTreeSet<String> = document.tags.take().into_iter().flatten().map(|tag| tag.name).collect();
     document.tags = Some(tags.into_iter().map(Tag::new).collect());
     if let Some(components) = &mut document.components {
-        renamed::describe_old_names(components);
+        schema_names::rename_all(components);
         generators::list_problem_codes(components, code_tables);
         generators::name_constants(components);
     }
@@ -210,7 +210,7 @@ fn rename_schemas(response: &mut Response) {
             && let Some(RefOr::Ref(schema)) = &mut content.schema
             && let Some(generated) = schema.ref_location.strip_prefix("#/components/schemas/")
         {
-            *schema = Ref::from_schema_name(renamed::schema_name(generated));
+            *schema = Ref::from_schema_name(schema_names::name_in_document(generated));
         }
     }
 }

@@ -61,7 +61,7 @@ fn diff_lists_gained_and_lost_permissions() {
     let lost =
         ada.run(&format!("diff --from {given} --permission minecraft.server.read -o json")).done().json();
     assert_eq!(lost["changes"][0]["change"], "lost");
-    assert_eq!(lost["changes"][0]["after"]["because"], "inactive_subject");
+    assert_eq!(lost["changes"][0]["after"]["reason_code"], "inactive_subject");
     ada.run(&format!("diff --from {start}")).done();
     ada.run(&format!("diff --from {start} --to {given} --rows 1")).fails(1, "diff_too_large");
     ada.run("diff --from 999999").fails(1, "beyond_head");

@@ -290,7 +290,7 @@ fn check_exits_with_its_decision() {
     assert!(filter["all"] == false && filter["parents"][0] == "eu", "{filter}");
     ada.run("filter bob minecraft.server.restart server --within server:s1").fails(1, "not_a_folder");
     let why = ada.run("why bob minecraft.server.restart server:s1 -o json").json();
-    assert_eq!(why["decision"]["because"], "grant");
+    assert_eq!(why["decision"]["reason_code"], "grant");
     assert_eq!(ada.run("why bob minecraft.server.stop server:s1").code, 3);
 }
 

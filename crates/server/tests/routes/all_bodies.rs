@@ -49,7 +49,7 @@ fn undocumented_bodies() -> Vec<(&'static str, &'static str, Value)> {
         ("POST", "/access-requests/x/grant", json!({})),
         ("POST", "/access-requests/x/decline", json!({"reason": "x"})),
         ("POST", "/invitations", json!({"username": "x"})),
-        ("POST", "/session/device/token", json!({"handle": "x"})),
+        ("POST", "/session/device/token", json!({"device_handle": "x"})),
         ("POST", "/invitations/oidc", json!({"secret": "x"})),
         ("POST", "/invitations/accept", json!({"secret": "x", "password": "x"})),
         ("POST", "/password/forgotten", json!({"username": "x"})),

@@ -171,7 +171,7 @@ async fn log_reader_may_see_everything_as_of_a_version() {
     assert_eq!(all.ids("items"), own.ids("items"));
     let own_check = json!({"permission": "core.audit.read"});
     let own_check = api.by(&auditor, "POST", &check, own_check).await.ok(200);
-    assert_eq!(own_check.body["because"], "inactive_subject", "the user did not exist then");
+    assert_eq!(own_check.body["reason_code"], "inactive_subject", "the user did not exist then");
     api.admin("POST", "/users/carl/suspend", Value::Null).await.ok(200);
     api.by(&auditor, "POST", &check, check_body("bob")).await.refused(401, "invalid_token");
 }
@@ -216,7 +216,7 @@ async fn expiry_is_evaluated_as_of_the_requested_time() {
         assert_eq!(historical.header("policy-version"), version);
         let grants = format!("/grants?subject=user:bob&as_of={as_of}");
         let grants = api.admin("GET", &grants, Value::Null).await.ok(200);
-        assert_eq!(grants.body["items"][0]["live"], allowed, "{as_of}");
+        assert_eq!(grants.body["items"][0]["active"], allowed, "{as_of}");
     }
     api.control.housekeeping(false).await;
     assert!(api.head().to_string() > version, "the expiry is recorded");

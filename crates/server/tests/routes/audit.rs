@@ -53,7 +53,7 @@ async fn entry_has_current_name_or_last_name_of_deleted_object() {
     api.admin("PATCH", "/objects/server/s2", json!({"name": "Second"})).await.ok(200);
     let created = read(&api, "?object=server:s2&type=object.created").await;
     let object = &created["items"][0]["object"];
-    assert_eq!((&object["name"], &object["name_then"]), (&json!("Second"), &json!("Two")));
+    assert_eq!((&object["name"], &object["historical_name"]), (&json!("Second"), &json!("Two")));
     assert_eq!(created["items"][0]["new"]["owner"]["username"], "ada");
     api.admin("DELETE", "/objects/server/s2", Value::Null).await.ok(204);
     let id = object["id"].as_str().unwrap();

@@ -56,7 +56,9 @@ async fn preview_explanation_map_and_finding_show_what_a_ceiling_takes() {
     let asked = api
         .by(&carl, "POST", "/access-requests", json!({"object": "server:s1", "permissions": [RESTART]}))
         .await;
-    assert!(!api.admin("GET", "/findings", Value::Null).await.text.contains("capped_grant"));
+    assert!(
+        !api.admin("GET", "/findings", Value::Null).await.body["items"].to_string().contains("capped_grant")
+    );
     let change = json!({"method": "POST", "path": "/api/v1/ceilings", "body": never_restart("contractors")});
     let preview = api.admin("POST", "/commands/preview", change).await.ok(200).body;
     assert_eq!(preview["summary"]["losing"], 1);
@@ -71,7 +73,7 @@ async fn preview_explanation_map_and_finding_show_what_a_ceiling_takes() {
     assert_eq!(why["decision_without_ceilings"]["grants"], json!([why["grants"][0]["id"]]));
     let own = api.by(&carl, "POST", "/explain", question).await;
     assert!(
-        own.body["decision"]["because"] == "ceiling" && !own.text.contains("contractors"),
+        own.body["decision"]["reason_code"] == "ceiling" && !own.text.contains("contractors"),
         "{}",
         own.text
     );

@@ -25,7 +25,7 @@ async fn check_returns_decision_and_reason() {
     for (member, value) in [
         ("allowed", json!(true)),
         ("verdict", json!("allow")),
-        ("because", json!("grant")),
+        ("reason_code", json!("grant")),
         ("subject", json!("group")),
     ] {
         assert_eq!(answer.body[member], value);
@@ -42,9 +42,12 @@ async fn check_returns_decision_and_reason() {
     let answer = api.by(&bob, "POST", "/check", question).await.ok(200);
     assert_eq!((&answer.body["verdict"], &answer.body["subject"]), (&json!("deny"), &json!("user")));
     let platform = api.by(&bob, "POST", "/check", json!({"permission": "core.user.read"})).await.ok(200);
-    assert_eq!((&platform.body["allowed"], &platform.body["because"]), (&json!(false), &json!("not_set")));
+    assert_eq!(
+        (&platform.body["allowed"], &platform.body["reason_code"]),
+        (&json!(false), &json!("not_set"))
+    );
     let admin = api.admin("POST", "/check", json!({"permission": "core.user.read"})).await.ok(200);
-    assert_eq!(admin.body["because"], "administrator");
+    assert_eq!(admin.body["reason_code"], "administrator");
 }
 
 #[tokio::test]
@@ -79,7 +82,7 @@ async fn batch_check_agrees_with_single_checks_at_one_version() {
     assert_eq!(results.len(), questions.len());
     for (question, result) in questions.iter().zip(results) {
         let alone = api.by(&bob, "POST", "/check", question.clone()).await.ok(200);
-        for member in ["allowed", "because", "scope", "subject", "grants", "policy_version"] {
+        for member in ["allowed", "reason_code", "scope", "subject", "grants", "policy_version"] {
             assert_eq!(alone.body.get(member), result.get(member), "{question} {member}");
         }
     }
@@ -123,7 +126,7 @@ async fn who_can_returns_all_users_and_their_groups() {
     names.sort_unstable();
     assert_eq!(names, ["ada", "bob"]);
     let bob = users.iter().find(|row| row["user"]["username"] == "bob").unwrap();
-    assert_eq!((&bob["because"], &bob["through"][0]["slug"]), (&json!("grant"), &json!("ops")));
+    assert_eq!((&bob["reason_code"], &bob["through"][0]["slug"]), (&json!("grant"), &json!("ops")));
     let first = api.admin("POST", "/who-can", question(1, None)).await.ok(200);
     let next = first.body["next"].as_str().unwrap();
     let second = api.admin("POST", "/who-can", question(1, Some(next))).await.ok(200);

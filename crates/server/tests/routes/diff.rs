@@ -17,7 +17,7 @@ async fn rows(api: &Api, query: &str) -> Vec<String> {
     changes
         .iter()
         .map(|row| {
-            let scope = &row["place"];
+            let scope = &row["scope"];
             let scope_name =
                 scope["object"]["external_id"].as_str().or(scope["kind"].as_str()).unwrap().to_owned();
             let text = |value: &Value| value.as_str().unwrap_or_default().to_owned();
@@ -59,7 +59,10 @@ async fn diff_has_gains_and_losses_in_both_directions() {
     let path = format!("/history/diff?from={start}&to={restarts}&object=server:s1");
     let answer = api.admin("GET", &path, Value::Null).await.ok(200).body;
     let row = &answer["changes"][0];
-    assert_eq!((&row["before"]["because"], &row["after"]["because"]), (&json!("not_set"), &json!("grant")));
+    assert_eq!(
+        (&row["before"]["reason_code"], &row["after"]["reason_code"]),
+        (&json!("not_set"), &json!("grant"))
+    );
     assert_eq!(row["after"]["scope"]["object"]["external_id"], "eu");
     assert_eq!(row["after"]["policy_version"], restarts);
     assert_eq!(

@@ -19,7 +19,7 @@ async fn grant_is_issued_shown_listed_and_revoked() {
     assert_eq!(made.body["subject"]["user"]["username"], "bob");
     assert_eq!(made.body["role"]["slug"], "ops-role");
     assert_eq!(made.body["scope"]["object"]["external_id"], "eu");
-    assert_eq!((&made.body["live"], &made.body["owner_grant"]), (&json!(true), &json!(false)));
+    assert_eq!((&made.body["active"], &made.body["owner_grant"]), (&json!(true), &json!(false)));
     for path in
         ["/grants?subject=user:bob", "/grants?role=ops-role", "/grants?scope=folder:eu&subject=user:bob"]
     {

@@ -283,7 +283,7 @@ async fn pending_invitations_are_listed_with_email_status() {
     api.user_without_token("carol").await;
     let mut listed = api.admin("GET", "/invitations", Value::Null).await.ok(200);
     for _ in 0..2_000 {
-        if listed.body["items"][0]["letter"] != "waiting" {
+        if listed.body["items"][0]["email_status"] != "waiting" {
             break;
         }
         tokio::time::sleep(Duration::from_millis(1)).await;
@@ -291,8 +291,8 @@ async fn pending_invitations_are_listed_with_email_status() {
     }
     let rows = listed.body["items"].as_array().unwrap();
     assert_eq!(rows.len(), 2, "{}", listed.text);
-    assert_eq!((&rows[0]["user"]["username"], &rows[0]["letter"]), (&json!("alice"), &json!("sent")));
-    assert_eq!((&rows[1]["user"]["username"], rows[1].get("letter")), (&json!("bob"), None));
+    assert_eq!((&rows[0]["user"]["username"], &rows[0]["email_status"]), (&json!("alice"), &json!("sent")));
+    assert_eq!((&rows[1]["user"]["username"], rows[1].get("email_status")), (&json!("bob"), None));
     assert_eq!(rows[1]["expires_at"], shown.body["expires_at"]);
     assert!(!listed.text.contains("chi_"), "{}", listed.text);
     let first = api.admin("GET", "/invitations?limit=1", Value::Null).await.ok(200);

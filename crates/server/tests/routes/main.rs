@@ -82,7 +82,6 @@ mod multi_item_requests;
 mod object_paths;
 mod objects;
 mod offboarding;
-mod old_names;
 mod openapi;
 mod overruled_denies;
 mod pages;

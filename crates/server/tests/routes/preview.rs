@@ -78,7 +78,7 @@ fn change_rows(changes: &Value) -> BTreeSet<String> {
     let found: BTreeSet<String> = rows
         .iter()
         .map(|row| {
-            let scope = &row["place"];
+            let scope = &row["scope"];
             let scope_name = scope["object"]["external_id"].as_str().unwrap_or_default();
             format!(
                 "{} {} {} {scope_name} {}",

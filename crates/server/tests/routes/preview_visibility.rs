@@ -39,7 +39,7 @@ async fn preview_hides_what_its_caller_may_not_read() {
     assert_eq!(types.iter().filter(|name| *name == "grant.ended").count(), 1, "{types:?}");
     let changes = previewed.body["changes"].as_array().unwrap();
     assert_eq!(changes.len(), 1, "{changes:?}");
-    assert_eq!(changes[0]["place"]["object"]["external_id"], "s1");
+    assert_eq!(changes[0]["scope"]["object"]["external_id"], "s1");
     assert_eq!(changes[0]["change"], "lost");
     assert_eq!(changes[0]["before"]["allowed"], true);
     let all = api.preview(&api.admin, "DELETE", "/groups/crew", &Value::Null).await.ok(200);
@@ -67,7 +67,7 @@ async fn preview_of_move_hides_access_the_caller_may_not_read() {
     let visible_changes = async || {
         let previewed = api.preview(&carol, "POST", path, &moved).await.ok(200);
         let changes = previewed.body["changes"].as_array().unwrap().clone();
-        let rows = changes.iter().filter(|row| row["place"]["object"]["external_id"] == "s1");
+        let rows = changes.iter().filter(|row| row["scope"]["object"]["external_id"] == "s1");
         let text = |value: &Value| value.as_str().unwrap().to_owned();
         rows.map(|row| format!("{} {}", text(&row["user"]["username"]), text(&row["permission"])))
             .collect::<BTreeSet<_>>()

@@ -143,7 +143,7 @@ async fn stopped_projection_is_reported_and_continues_after_skip() {
     api.admin("POST", "/groups", json!({"slug": "ops"})).await.ok(201);
     let stopped = |reply: &Reply| reply.body["items"][0]["status"] == "stopped";
     let shown = wait_until(&api, "/projections", stopped).await.body;
-    assert_eq!(shown["items"][0]["generations"][0]["fault"], json!({"offset": at, "why": "it is bad"}));
+    assert_eq!(shown["items"][0]["generations"][0]["error"], json!({"offset": at, "why": "it is bad"}));
     let expected = json!([format!("projection `groups` stopped at offset {at}")]);
     for _ in 0..5_000 {
         let ready = api.call("GET", "/readyz").send().await.ok(200).body;

@@ -510,7 +510,7 @@ impl RouteFixture {
             }
             ("POST", "/gateway/sign-in") => json!({"request": "none"}),
             ("POST", "/session/device") => json!({}),
-            ("POST", "/session/device/token") => json!({"handle": "none"}),
+            ("POST", "/session/device/token") => json!({"device_handle": "none"}),
             ("POST", "/session") => json!({"username": "ada", "password": PASSWORD}),
             ("POST", "/user/me/tokens") => json!({"name": "mine"}),
             ("POST", "/users") => {

@@ -53,7 +53,7 @@ impl TokenHolder<'_> {
         let named = json!({"user": self.name, "permission": key, "object": object});
         let named = self.post("/check", named).await;
         let same =
-            |reply: &Reply| (reply.status, reply.body["allowed"].clone(), reply.body["because"].clone());
+            |reply: &Reply| (reply.status, reply.body["allowed"].clone(), reply.body["reason_code"].clone());
         assert_eq!(same(&named), same(&checked), "by name: {key} {object:?}");
         let batch = json!({"checks": [{"permission": key, "object": object}]});
         let batch = self.post("/check/batch", batch).await;
@@ -61,28 +61,32 @@ impl TokenHolder<'_> {
         let explanation = self.post("/explain", question_body).await;
         assert_eq!(explanation.status, checked.status, "{}", explanation.text);
         if checked.status == 200 {
-            for member in ["allowed", "because", "grants"] {
+            for member in ["allowed", "reason_code", "grants"] {
                 assert_eq!(batch.body["results"][0][member], checked.body[member], "{key} {object:?}");
                 assert_eq!(explanation.body["decision"][member], checked.body[member], "{key} {object:?}");
             }
-            assert_eq!(explanation.body["token_reaches"], allows(self.permissions, key));
+            assert_eq!(explanation.body["token_allows"], allows(self.permissions, key));
             let is_token_the_reason = without_limits.body["allowed"] == true && !expected;
             assert_eq!(
-                checked.body["because"] == "token_too_narrow",
+                checked.body["reason_code"] == "token_too_narrow",
                 is_token_the_reason,
                 "{}",
                 checked.text
             );
-            let without = &explanation.body["without_token"];
+            let without = &explanation.body["decision_without_token"];
             assert_eq!(*without != Value::Null, is_token_the_reason, "{}", explanation.text);
             if is_token_the_reason {
-                assert_eq!(without["because"], without_limits.body["because"], "{}", explanation.text);
+                assert_eq!(
+                    without["reason_code"], without_limits.body["reason_code"],
+                    "{}",
+                    explanation.text
+                );
             }
         }
         let row = self.effective(key, object).await;
         assert_eq!(row["state"] == "allowed", expected, "{key} {object:?}: {row}");
         if row != Value::Null && checked.status == 200 {
-            assert_eq!(row["because"], checked.body["because"], "{key} {object:?}");
+            assert_eq!(row["reason_code"], checked.body["reason_code"], "{key} {object:?}");
         }
         expected
     }
@@ -112,11 +116,11 @@ impl TokenHolder<'_> {
         if subjects.status == 200 {
             let rows = subjects.body["users"].as_array().unwrap();
             let own = rows.iter().find(|row| row["user"]["username"] == self.name);
-            let is_listed = own.map(|row| row.get("token_reaches") != Some(&json!(false)));
+            let is_listed = own.map(|row| row.get("token_allows") != Some(&json!(false)));
             assert_eq!(is_listed.unwrap_or(false), expected, "{label}: {}", subjects.text);
             assert!(
                 rows.iter()
-                    .all(|row| row["user"]["username"] == self.name || row.get("token_reaches").is_none())
+                    .all(|row| row["user"]["username"] == self.name || row.get("token_allows").is_none())
             );
         }
         self.standard_agrees(key, kind, name, expected, &label).await;

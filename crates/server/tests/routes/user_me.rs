@@ -101,7 +101,7 @@ async fn password_change_ends_other_sessions() {
 #[tokio::test]
 async fn token_is_shown_once_has_its_permissions_and_is_revocable() {
     let api = Api::new().await;
-    let body = json!({"name": "backup job", "mask": ["core.user.read"]});
+    let body = json!({"name": "backup job", "permissions": ["core.user.read"]});
     let issued = api.admin("POST", "/user/me/tokens", body).await.ok(201);
     let secret = issued.body["secret"].as_str().unwrap();
     assert!(secret.starts_with("cht_"));
@@ -111,7 +111,7 @@ async fn token_is_shown_once_has_its_permissions_and_is_revocable() {
     assert_eq!(reply.body["missing"], json!(["core.group.create"]));
     let me = api.by(secret, "GET", "/user/me", Value::Null).await.ok(200);
     assert_eq!(
-        (&me.body["permissions"], &me.body["mask"], &me.body["administrator"]),
+        (&me.body["permissions"], &me.body["token_permissions"], &me.body["administrator"]),
         (&json!(["core.user.read"]), &json!(["core.user.read"]), &json!(false))
     );
     let listed = api.admin("GET", "/user/me/tokens", Value::Null).await.ok(200);
@@ -133,13 +133,13 @@ async fn explanation_says_when_the_token_causes_a_denial() {
     assert_eq!(
         (
             &explanation.body["decision"]["allowed"],
-            &explanation.body["decision"]["because"],
-            &explanation.body["token_reaches"]
+            &explanation.body["decision"]["reason_code"],
+            &explanation.body["token_allows"]
         ),
         (&json!(false), &json!("token_too_narrow"), &json!(false))
     );
-    let without = &explanation.body["without_token"];
-    assert_eq!((&without["allowed"], &without["because"]), (&json!(true), &json!("administrator")));
+    let without = &explanation.body["decision_without_token"];
+    assert_eq!((&without["allowed"], &without["reason_code"]), (&json!(true), &json!("administrator")));
     assert_eq!(
         explanation.ids("grants").len(),
         1,
@@ -151,12 +151,12 @@ async fn explanation_says_when_the_token_causes_a_denial() {
     assert_eq!(explanation.body["summary"], summary);
     let explanation = api.by(&limited, "POST", "/explain", why("core.user.read")).await.ok(200);
     assert_eq!(
-        (&explanation.body["token_reaches"], explanation.body.get("without_token")),
+        (&explanation.body["token_allows"], explanation.body.get("decision_without_token")),
         (&json!(true), None)
     );
     let explanation = api.admin("POST", "/explain", why("core.user.read")).await.ok(200);
     assert!(
-        explanation.body.get("token_reaches").is_none() && !explanation.text.contains("token"),
+        explanation.body.get("token_allows").is_none() && !explanation.text.contains("token"),
         "{}",
         explanation.text
     );
@@ -170,7 +170,8 @@ async fn service_token_needs_permissions_of_the_service() {
     api.user("desk").await;
     api.grant("user:desk", &["core.user.edit"], "global").await;
     let desk = api.sign_in("desk").await;
-    let new = json!({"name": "nightly", "mask": ["core.group.*"], "expires_at": "2999-01-01T00:00:00Z"});
+    let new =
+        json!({"name": "nightly", "permissions": ["core.group.*"], "expires_at": "2999-01-01T00:00:00Z"});
     let head = api.head();
     let refused = api.by(&desk, "POST", "/users/robot/tokens", new.clone()).await.refused(403, "not_held");
     assert_eq!(refused.body["missing"], json!(["core.group.read"]));
@@ -237,13 +238,13 @@ async fn token_can_renew_itself_but_not_issue_tokens() {
     api.admin("POST", "/users", json!({"username": "robot", "kind": "service"})).await.ok(201);
     let unlimited = api.token(api.id_of("ada"), None).await;
     let permissions = json!(["core.user.*"]);
-    let new = json!({"name": "ci", "mask": permissions, "expires_at": "2999-01-01T00:00:00Z"});
+    let new = json!({"name": "ci", "permissions": permissions, "expires_at": "2999-01-01T00:00:00Z"});
     let issued = api.admin("POST", "/user/me/tokens", new).await.ok(201).body;
     let limited = issued["secret"].as_str().unwrap();
     let head = api.head();
     for secret in [unlimited.as_str(), limited] {
         for path in ["/user/me/tokens", "/users/robot/tokens", "/users/ada/tokens"] {
-            let body = json!({"name": "ever", "mask": ["core.user.read"]});
+            let body = json!({"name": "ever", "permissions": ["core.user.read"]});
             api.by(secret, "POST", path, body).await.refused(403, "session_required");
         }
     }

@@ -43,7 +43,7 @@ async fn every_call_is_limited_by_both_the_user_and_the_module() {
     fixture.cli("grant allow finn -p echo.server.read --on echo-server:survival");
     let token = fixture
         .admin
-        .post("/api/v1/user/me/tokens", &json!({"name": "t", "mask": ["echo.server.read"]}))
+        .post("/api/v1/user/me/tokens", &json!({"name": "t", "permissions": ["echo.server.read"]}))
         .await
         .unwrap();
     let narrow = Caller::new(olga.url(), token.text("secret").map(str::to_owned));

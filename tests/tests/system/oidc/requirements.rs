@@ -39,7 +39,7 @@ async fn weak_sign_in_gets_no_session_by_invitation_code_or_edited_request() {
         let device = anonymous.post("/api/v1/session/device", &json!({})).await.unwrap().expect(200).unwrap();
         let address = device.text("verification_uri_complete").unwrap();
         Browser::new(login).unwrap().follow(address, "nowhere").await.unwrap();
-        let handle = json!({"handle": device.text("handle").unwrap()});
+        let handle = json!({"device_handle": device.text("device_handle").unwrap()});
         let response = anonymous.post("/api/v1/session/device/token", &handle).await.unwrap();
         assert_eq!(response.code(), code, "{login}");
     }

@@ -41,7 +41,7 @@ async fn only_a_sign_in_with_a_fresh_auth_time_is_a_proof() {
         anonymous.post("/api/v1/session/device?fresh=true", &json!({})).await.unwrap().expect(200).unwrap();
     let address = device.text("verification_uri_complete").unwrap();
     Browser::new("grace").unwrap().follow(address, "nowhere").await.unwrap();
-    let handle = json!({"handle": device.text("handle").unwrap()});
+    let handle = json!({"device_handle": device.text("device_handle").unwrap()});
     let session = anonymous.post("/api/v1/session/device/token", &handle).await.unwrap().expect(201).unwrap();
     let grace = Caller::new(&server.url, Some(session.text("secret").unwrap().to_owned()));
     grace.post(ENROLMENTS, &json!({"kind": "code"})).await.unwrap().expect(200).unwrap();

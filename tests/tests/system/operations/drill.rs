@@ -243,7 +243,7 @@ async fn interrupted_restore_goes_on_and_credentials_are_replaced_in_bulk(old: I
     assert_eq!(replaced.as_array().unwrap().len(), 1, "{replaced}");
     let robot = Caller::new(&server.url, replaced[0]["secret"].as_str().map(str::to_owned));
     assert_eq!(get(&robot, "user/me").await["user"]["username"], "robot");
-    assert_eq!(charter(&new, &admin, "token ls --everyone")[0]["token"]["mask"], json!([PERMISSION]));
+    assert_eq!(charter(&new, &admin, "token ls --everyone")[0]["token"]["permissions"], json!([PERMISSION]));
     assert_eq!(charter(&new, &admin, "token replace --everyone"), json!([]));
     let links = charter(&new, &admin, "user reset-link --everyone");
     assert_eq!(links.as_array().unwrap().iter().filter(|row| row["link"].is_string()).count(), 5, "{links}");

@@ -11,6 +11,14 @@ use std::fs;
 
 /// Members of the recorded answers that change when a grant or an escalation in the fixture expires.
 const CHANGING_WITH_TIME: &[&str] = &["grant_count", "undoable"];
+/// The recorded answers have these members under their earlier names.
+const RENAMED: [(&str, &str); 5] = [
+    ("because", "reason_code"),
+    ("live", "active"),
+    ("mask", "permissions"),
+    ("name_then", "historical_name"),
+    ("place", "scope"),
+];
 pub(super) const ANSWERS: &str = "answers.jsonl";
 /// The explanations of recorded decisions. They are apart from the other answers, because no backup has them.
 pub(super) const DECISIONS: &str = "audit/decisions.jsonl";
@@ -20,7 +28,9 @@ pub(super) fn contains(now: &Value, earlier: &Value) -> bool {
     match (now, earlier) {
         (Value::Object(now), Value::Object(earlier)) => {
             let mut lasting = earlier.iter().filter(|(name, _)| !CHANGING_WITH_TIME.contains(&name.as_str()));
-            lasting.all(|(name, value)| now.get(name).is_some_and(|now| contains(now, value)))
+            let renamed = |name: &str| now.get(RENAMED.iter().find(|(earlier, _)| *earlier == name)?.1);
+            lasting
+                .all(|(name, value)| now.get(name).or(renamed(name)).is_some_and(|now| contains(now, value)))
         }
         (Value::Array(now), Value::Array(earlier)) => {
             let mut rest = now.iter();

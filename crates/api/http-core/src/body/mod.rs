@@ -237,7 +237,7 @@ fn request_hash(method: &str, target: &str, body: &[u8]) -> Hash {
 
 /// The members of bodies that hold secrets. Case does not matter, because SCIM ignores it. The hash of a request is
 /// stored, and a password could be guessed from it.
-const SECRET_MEMBERS: [&str; 7] = ["password", "current", "new", "code", "secret", "handle", "device_handle"];
+const SECRET_MEMBERS: [&str; 6] = ["password", "current", "new", "code", "secret", "device_handle"];
 
 /// Returns the bytes by which a body is recognised: all of them or, if it holds secrets, its members with the secrets
 /// replaced.

@@ -5,7 +5,6 @@ use super::json::{Json, Members, escaped, parse_limited, parse_unique};
 use crate::{
     codes::{self, ErrorCode},
     problem::Problem,
-    renamed::{RenamedMember, merge_old_names},
 };
 use serde::{
     Deserializer,
@@ -73,12 +72,6 @@ impl MemberError {
     fn new(code: ErrorCode, message: String, member: Option<&str>) -> Self {
         let member = member.map(str::to_owned);
         Self(Box::new(MemberErrorData { code, message, member, path: String::new() }))
-    }
-
-    /// The body has a member under its old and its new name, with different values.
-    fn two_names(member: &RenamedMember) -> Self {
-        let message = format!("`{}` is the old name of `{}`. Send only one of them.", member.old, member.new);
-        Self::new(codes::INVALID_VALUE, message, Some(member.new))
     }
 
     fn below_key(mut self, key: &str) -> Self {
@@ -219,16 +212,13 @@ impl<'de> Deserializer<'de> for Json<'de> {
 
     fn deserialize_struct<V: Visitor<'de>>(
         self,
-        name: &'static str,
+        _: &'static str,
         _: &'static [&'static str],
         visitor: V,
     ) -> Result<V::Value, MemberError> {
         match self {
             Json::Array(_) => Err(de::Error::invalid_type(de::Unexpected::Seq, &"an object")),
-            Json::Object(mut members) => {
-                merge_old_names(name, &mut members).map_err(MemberError::two_names)?;
-                Json::Object(members).deserialize_any(visitor)
-            }
+            Json::Object(_) => self.deserialize_any(visitor),
             other => Err(de::Error::invalid_type(unexpected(&other), &"an object")),
         }
     }

@@ -76,7 +76,7 @@ fn with_generations(row: &Value) -> Cow<'_, Value> {
         .map(|one| format!("{} at {}", number(one), one.get("offset").cloned().unwrap_or_default()))
         .collect();
     let stopped = all.iter().find_map(|one| {
-        let fault = one.get("fault")?;
+        let fault = one.get("error")?;
         let why = fault.get("why").and_then(Value::as_str).unwrap_or_default();
         Some(format!("{}: {why}", fault.get("offset")?))
     });
@@ -325,7 +325,7 @@ mod tests {
     fn projection_table_summarizes_generations() {
         let row = json!({"name": "directory", "status": "stopped", "behind": 3, "version": 1, "generations": [
             {"number": 1, "active": false},
-            {"number": 2, "active": true, "fault": {"offset": 7, "why": "no such row"}},
+            {"number": 2, "active": true, "error": {"offset": 7, "why": "no such row"}},
             {"number": 3, "active": false, "new": true, "offset": 1200},
         ]});
         assert_eq!(

@@ -137,7 +137,7 @@ pub(crate) const GRANT: TableLayout = TableLayout {
         column("REACH", "/reach"),
         column("FROM", "/not_before").if_set(),
         column("UNTIL", "/expires_at"),
-        column("ACTIVE", "/live").csv("live"),
+        column("ACTIVE", "/active").csv("live"),
         column("GIVEN BY", "/given_by").if_set(),
         column("ADDED TO THE GROUP BY", "/added_by").if_set(),
         rest_of_report("grants"),
@@ -175,7 +175,7 @@ pub(crate) const TOKEN: TableLayout = TableLayout {
         column("NAME", "/name"),
         column("ISSUED", "/issued_at"),
         column("UNTIL", "/expires_at"),
-        column("PERMISSIONS", "/mask").csv("ceiling"),
+        column("PERMISSIONS", "/permissions").csv("ceiling"),
         column("MADE BY", "/made_by/username"),
         column("SECRET LOST", "/secret_lost").if_set(),
     ],
@@ -322,7 +322,7 @@ pub(crate) fn grant_in_words(row: &Value) -> Cow<'_, Value> {
         "what": role.or_else(|| text("/permissions")),
         "on": scope_name(row.get("scope").unwrap_or(&Value::Null)),
         "reach": reach,
-        "live": row.get("live"),
+        "active": row.get("active"),
         "issued_by": text("/issued_by/id").or_else(|| text("/issued_by/kind")),
         "given_by": origin_in_words(row.get("origin")),
         "added_by": origin_in_words(row.get("membership")),
@@ -346,7 +346,7 @@ fn holder_in_words(row: &Value) -> Cow<'_, Value> {
         .filter_map(|g| g.get("slug").map(text_of))
         .collect();
     let wildcard = if is_true(row, "by_wildcard") { "platform-wide wildcard" } else { "administrator" };
-    let how = match (row.get("because").and_then(Value::as_str), through.is_empty()) {
+    let how = match (row.get("reason_code").and_then(Value::as_str), through.is_empty()) {
         (Some("administrator"), _) if is_true(row, "by_escalation") => format!("{wildcard} by escalation"),
         _ if is_true(row, "by_escalation") => "escalation".to_owned(),
         (Some("administrator"), true) => wildcard.to_owned(),
@@ -361,7 +361,7 @@ fn holder_in_words(row: &Value) -> Cow<'_, Value> {
 
 pub(crate) fn effective_in_words(row: &Value) -> Cow<'_, Value> {
     let text = |member: &str| row.get(member).and_then(Value::as_str);
-    let from = match (text("because"), row.get("scope"), text("subject")) {
+    let from = match (text("reason_code"), row.get("scope"), text("subject")) {
         (Some("administrator"), ..) if is_true(row, "by_escalation") => {
             Some("administrator by escalation".to_owned())
         }

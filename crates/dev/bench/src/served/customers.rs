@@ -63,7 +63,7 @@ impl Application {
         let mut client = Client::connect(application.server.port())?;
         let reason = if has_ceilings { "ceiling" } else { "not_set" };
         ensure!(
-            client.ask(&application.check(0))?["because"] == reason,
+            client.ask(&application.check(0))?["reason_code"] == reason,
             "an outsider is not refused by {reason}"
         );
         ensure!(client.ask(&application.check(1))?["allowed"] == true, "a member is refused");

@@ -87,7 +87,7 @@ impl Resources {
             // `Maze` has the largest requests with these.
             (_, "changes" | "issue" | "open" | "closed") => return None,
             // These share their limit with another list of the request, or cost no more than it.
-            (_, "revoke" | "remove" | "unchanged" | "mask" | "excludedAttributes" | "object_types") => {
+            (_, "revoke" | "remove" | "unchanged" | "excludedAttributes" | "object_types") => {
                 return None;
             }
             // These need a statement that has begun. The tests of comparisons send a statement of many pages.

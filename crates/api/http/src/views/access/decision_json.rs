@@ -78,8 +78,6 @@ impl Writer {
         });
         self.json.raw(r#","reason_code":"#);
         self.json.value(reason_code)?;
-        self.json.raw(r#","because":"#);
-        self.json.value(reason_code)?;
         if let Some(scope) = scope {
             self.json.raw(r#","scope":"#);
             self.scope(scope)?;
@@ -147,7 +145,6 @@ impl Writer {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use charter_http_core::renamed::WithBothNames;
     use serde::Serialize;
     use serde_json::json;
 
@@ -173,7 +170,7 @@ mod tests {
         let subject = [None, Some("user"), Some("group")][number % 3];
         let at = ["2026-01-01T00:00:00Z", "2026-01-01T00:00:00.123456Z"][number / 11 % 2];
         let members = json!({
-            "allowed": verdict == "allow", "verdict": verdict, "because": reason, "scope": scopes[number % 5],
+            "allowed": verdict == "allow", "verdict": verdict, "reason_code": reason, "scope": scopes[number % 5],
             "subject": subject, "grants": vec![ID; number % 4], "policy_version": number / 13, "at": at,
             "does_not_apply": number.is_multiple_of(7), "unregistered": number.is_multiple_of(9),
             "parent_differs": number % 9 == 4,
@@ -183,7 +180,7 @@ mod tests {
 
     fn assert_written_as(written: Result<JsonText, Problem>, value: &impl Serialize) {
         let written = String::from_utf8(written.unwrap().0).unwrap();
-        assert_eq!(written, serde_json::to_string(&WithBothNames(value)).unwrap());
+        assert_eq!(written, serde_json::to_string(value).unwrap());
     }
 
     #[test]

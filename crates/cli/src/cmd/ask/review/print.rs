@@ -45,7 +45,7 @@ const GRANT: TableLayout = TableLayout {
         column("REACH", "/reach"),
         column("FROM", "/not_before"),
         column("UNTIL", "/expires_at"),
-        column("ACTIVE", "/live"),
+        column("ACTIVE", "/active"),
         column("GRANT", "/id"),
     ],
     name: "/id",
@@ -70,7 +70,7 @@ const TOKEN: TableLayout = TableLayout {
         column("ISSUED", "/issued_at"),
         column("UNTIL", "/expires_at"),
         column("LAST USED", "/last_used"),
-        column("PERMISSIONS", "/mask"),
+        column("PERMISSIONS", "/permissions"),
         column("TOKEN", "/id"),
     ],
     name: "/id",
@@ -243,7 +243,7 @@ fn rows(report: &Report) -> Vec<Value> {
         let used = token.get("last_used").filter(|used| !used.is_null()).map(text_of);
         rows.push(json!({
             "section": Section::Tokens.csv_name(), "what": token.get("name"), "begins": token.get("issued_at"),
-            "ends": token.get("expires_at"), "detail": token.get("mask"),
+            "ends": token.get("expires_at"), "detail": token.get("permissions"),
             "state": used.map(|used| format!("last used {used}")),
         }));
     }
