@@ -151,14 +151,8 @@ test("an export reads the columns of a report as the command line reads them", (
     cells: { from: string; cell: string | null }[];
   };
   for (const { from, cell } of cells) expect(cellOf(row, from)?.toString() ?? null, from).toBe(cell);
-  const table = tableOf({ report: "groups", first: ["name", "own"], worded: { own: () => "x" } }, [
-    { slug: "ops", name: "Ops", members: 2, id: "g1" },
-  ]);
-  expect(table).toEqual({
-    head: ["name", "own"],
-    appended: ["slug", "members", "id"],
-    rows: [["Ops", "x", "ops", 2, "g1"]],
-  });
+  const table = tableOf({ report: "groups" }, [{ slug: "ops", name: "Ops", members: 2, id: "g1" }]);
+  expect(table).toEqual({ head: ["slug", "name", "member_count", "id"], rows: [["ops", "Ops", 2, "g1"]] });
 });
 
 test("a name from the address stays in its segment of a route", () => {

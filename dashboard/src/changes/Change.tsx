@@ -72,7 +72,7 @@ export function ChangeDialog<Response, Required extends string = never>(props: C
     preview === "none" || save.isSuccess ? undefined : request,
     preview === "live" && !save.isPending,
   );
-  const overruling = useOverruling(previewed.result?.summary?.overruled);
+  const overruling = useOverruling(previewed.result?.summary.overruled);
   const isNameTyped = confirmName === undefined || form.values.confirmation === confirmName;
   const isReady = request !== undefined && isNameTyped && !overruling.isUnconfirmed;
   // The browser reports an empty field, but not a picker without a choice.

@@ -40,13 +40,13 @@ export function usePreview(request: ApiRequest | undefined, isAutomatic = true) 
 
 /** Whether a preview has something that the user should read before they save. */
 export function hasConsequences({ summary, warnings = [] }: Preview): boolean {
-  if (summary?.refused_requests?.requests) return true;
-  return !summary || !isEmpty(summary) || warnings.length > 0;
+  if (summary.refused_requests?.requests) return true;
+  return !isEmpty(summary) || warnings.length > 0;
 }
 
 /** Says when the new grants begin and end, for a change without lines that would. */
 function timesOfGrants({ events, summary }: Preview): string[] {
-  const issued = summary?.line_count ? [] : events.filter((event) => event.type === "grant.issued");
+  const issued = summary.line_count ? [] : events.filter((event) => event.type === "grant.issued");
   const texts = issued.flatMap(({ payload }) => {
     const { not_before, expires_at } = payload as Pick<Grant, "not_before" | "expires_at">;
     return [
@@ -73,8 +73,8 @@ export function Consequences(props: {
 }) {
   const { request, result, isChecking, object, isApproval } = props;
   const { describe } = usePermissions(object);
-  const refused = result?.summary?.refused_requests;
-  const overruled = result?.summary?.overruled;
+  const refused = result?.summary.refused_requests;
+  const overruled = result?.summary.overruled;
   const unserved = result?.unserved ?? [];
   const shownAsNotes = [overruled, ...unserved].map((it) => it?.warning);
   const warnings = result?.warnings?.filter((warning) => !shownAsNotes.includes(warning));
@@ -109,10 +109,10 @@ export function Consequences(props: {
           })}
         </p>
       )}
-      {refused && (refused.requests > 0 || !!result.summary?.losing) && (
+      {refused && (refused.requests > 0 || !!result.summary.losing) && (
         <RefusedRequests refused={refused} describe={describe} />
       )}
-      {request && !props.children && !!result?.summary?.line_count && (!object || isContainer(object)) && (
+      {request && !props.children && !!result?.summary.line_count && (!object || isContainer(object)) && (
         <PreviewMap request={request} describe={describe} />
       )}
       {result && timesOfGrants(result).map((text) => <p key={text}>{text}</p>)}

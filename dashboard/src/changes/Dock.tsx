@@ -42,7 +42,7 @@ export function Dock<Response>(props: DockProps<Response>) {
   const [reason, setReason] = useState("");
   const form = useRef<HTMLFormElement>(null);
   const previewed = usePreview(request, !save.isPending && !save.isSuccess);
-  const overruling = useOverruling(previewed.result?.summary?.overruled);
+  const overruling = useOverruling(previewed.result?.summary.overruled);
   const isReady = previewed.result !== undefined && !overruling.isUnconfirmed && !save.isPending && !save.isSuccess;
   const [savedRequest, setSavedRequest] = useState<string>();
   useLeaveWarning(savedRequest !== JSON.stringify(request), harmless);

@@ -38,8 +38,6 @@ export interface Export extends Stamp {
   omissions?: string[];
   /** The names of the columns. They are not translated, because programs read them. */
   head: string[];
-  /** The names of further columns, which come after the stamp. */
-  appended?: string[];
   rows: Cell[][];
   /** The parameters that selected the rows. */
   filter?: Record<string, string | number | undefined>;
@@ -61,17 +59,11 @@ function headingOf({ question, period, source, omissions = [], gaps = [], filter
 
 /** Returns the name and the text of an export. Each row has the stamp, so that it survives sorting and copying. */
 export function exportFile(content: Export) {
-  const { name, head, appended = [], rows, version, time, gaps = [] } = content;
+  const { name, head, rows, version, time, gaps = [] } = content;
   const moment = new Date(time).toISOString();
-  const line = (cells: Cell[], note = "") => [
-    ...head.map((_, index) => cells[index]),
-    moment,
-    version,
-    note,
-    ...appended.map((_, index) => cells[head.length + index]),
-  ];
+  const line = (cells: Cell[], note = "") => [...head.map((_, index) => cells[index]), moment, version, note];
   const table = [
-    [...head, "as_of", "policy_version", "note", ...appended],
+    [...head, "as_of", "policy_version", "note"],
     ...[...gaps, headingOf(content)].map((note) => line([], note)),
     ...rows.map((row) => line(row)),
   ];

@@ -12,11 +12,9 @@ interface Column {
   otherwise?: string;
 }
 
-/** Which columns of a report a file has first, and the cells that the dashboard words itself. */
+/** A report, with the cells of its columns that are sentences. */
 export interface FileColumns<Item> {
   report: ReportName;
-  /** The columns of earlier releases. Programs may count them, so the report's other columns come after `note`. */
-  first: string[];
   worded?: Record<string, (item: Item) => Cell>;
 }
 
@@ -60,12 +58,12 @@ export function cellOf(row: unknown, from: string): Cell {
 }
 
 /** Returns the names and the cells of a file. */
-export function tableOf<Item>({ report, first, worded = {} }: FileColumns<Item>, items: Item[]) {
+export function tableOf<Item>({ report, worded = {} }: FileColumns<Item>, items: Item[]) {
   const columns: Column[] = REPORTS[report];
-  const appended = columns.map((column) => column.name).filter((name) => !first.includes(name));
-  const readers = [...first, ...appended].map((name) => {
-    const { from, otherwise } = columns.find((column) => column.name === name) ?? {};
-    return worded[name] ?? ((item: Item) => (from ? (cellOf(item, from) ?? otherwise) : undefined));
-  });
-  return { head: first, appended, rows: items.map((item) => readers.map((read) => read(item))) };
+  const cellIn = (item: Item, { name, from, otherwise }: Column) =>
+    (from ? cellOf(item, from) : worded[name]?.(item)) ?? otherwise;
+  return {
+    head: columns.map((column) => column.name),
+    rows: items.map((item) => columns.map((column) => cellIn(item, column))),
+  };
 }

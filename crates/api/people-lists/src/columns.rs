@@ -179,7 +179,10 @@ pub(crate) fn skip_report_columns(columns: &mut [Column]) {
     let has = |heading: &str| columns.iter().any(|column| column.heading == heading);
     let skipped = if has("username") && has("group_ids") {
         "id created application has_left erase_at groups group_ids last_sign_in"
+    } else if has("slug") && has("member_count") {
+        "id member_count"
     } else if has("group") && has("slug") && has("id") {
+        // Stored lists of release 0.6.0 have the slug twice.
         "id slug"
     } else {
         return;

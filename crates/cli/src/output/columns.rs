@@ -16,17 +16,15 @@ pub(crate) struct Column {
     pub(super) is_exact: bool,
 }
 
-/// The column in CSV, which programs read. It keeps its name when a heading is reworded.
+/// What a column is in CSV.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum CsvColumn {
     /// It is named like the heading.
     Heading,
-    /// It has this name.
-    Named(&'static str),
     /// CSV does not have it, and tables only have it if a row has a value.
     Absent,
-    /// It stands for the columns of this report that the layout lacks.
-    RestOf(&'static str),
+    /// CSV has the columns of this report, and no others.
+    Report(&'static str),
 }
 
 /// Creates a column with its heading and the pointer to its value.
@@ -34,17 +32,12 @@ pub(crate) const fn column(heading: &'static str, pointer: &'static str) -> Colu
     Column { heading, pointer, csv: CsvColumn::Heading, is_exact: false }
 }
 
-/// Stands for the [columns of a report](super::report_columns) that a layout lacks. CSV has them last.
-pub(crate) const fn rest_of_report(name: &'static str) -> Column {
-    Column { heading: "", pointer: "", csv: CsvColumn::RestOf(name), is_exact: false }
+/// Gives CSV the [columns of a report](super::report_columns), in place of the layout's other columns.
+pub(crate) const fn csv_of_report(name: &'static str) -> Column {
+    Column { heading: "", pointer: "", csv: CsvColumn::Report(name), is_exact: false }
 }
 
 impl Column {
-    /// Names the column in CSV.
-    pub(crate) const fn csv(self, name: &'static str) -> Self {
-        Self { csv: CsvColumn::Named(name), ..self }
-    }
-
     /// Shows the microseconds of a time, so that `--as-of` with that time includes the row's change.
     pub(crate) const fn exact(self) -> Self {
         Self { is_exact: true, ..self }
@@ -57,7 +50,7 @@ impl Column {
 
     /// Whether tables leave the column out if no row has a value.
     pub(super) fn is_optional(&self) -> bool {
-        matches!(self.csv, CsvColumn::Absent | CsvColumn::RestOf(_))
+        matches!(self.csv, CsvColumn::Absent | CsvColumn::Report(_))
     }
 }
 
@@ -68,7 +61,7 @@ pub(crate) struct TableLayout {
     pub(crate) columns: &'static [Column],
     /// The pointers to the name that other commands take, written like those of a column.
     pub(crate) name: &'static str,
-    /// Converts what the server sent to a row. Used for tables and names only.
+    /// Converts what the server sent to a row. Used for tables, names and the sentences of CSV.
     pub(crate) view: fn(&Value) -> Cow<'_, Value>,
 }
 

@@ -2,39 +2,42 @@
 
 use super::{
     columns::{Column, CsvColumn, TableLayout, text_of},
-    report_columns::{self, ReportColumn},
+    report_columns,
 };
 use crate::exit::{Outcome, ResultExt};
 use charter_import_files::escape_formula;
 use serde_json::Value;
 
-/// Formats rows below their headings. Programs may count the columns of earlier releases, so those and the mark
-/// `incomplete` come before the other columns of a report.
+/// Formats rows below their headings. An incomplete list says so in a last column.
 pub(super) fn rows(shape: &TableLayout, rows: &[Value], is_incomplete: bool) -> Outcome<String> {
     let mut csv = csv::Writer::from_writer(Vec::new());
     let mark = |text: &str| is_incomplete.then(|| text.to_owned());
-    let appended = appended_columns(shape)?;
-    let names = shape.columns.iter().filter_map(name).chain(mark("incomplete"));
-    csv.write_record(names.chain(appended.iter().map(|column| column.name.clone()))).context("write CSV")?;
+    let report = report_of(shape).map(report_columns::of_report).transpose()?;
+    let names: Vec<String> = match &report {
+        Some(columns) => columns.iter().map(|column| column.name.clone()).collect(),
+        None => shape.columns.iter().filter_map(name).collect(),
+    };
+    csv.write_record(names.into_iter().chain(mark("incomplete"))).context("write CSV")?;
     for row in rows {
-        let own = shape.columns.iter().zip(shape.optional_cells(row));
-        let own = own.filter(|(column, _)| name(column).is_some()).map(|(_, cell)| cell.unwrap_or_default());
-        let cells = own.chain(mark("yes")).chain(appended.iter().map(|column| column.cell(row)));
-        csv.write_record(cells.map(escape_formula)).context("write CSV")?;
+        let cells = match &report {
+            Some(columns) => report_columns::cells(columns, row, shape.view),
+            None => own_cells(shape, row),
+        };
+        csv.write_record(cells.into_iter().chain(mark("yes")).map(escape_formula)).context("write CSV")?;
     }
     into_text(csv)
 }
 
-fn appended_columns(shape: &TableLayout) -> Outcome<Vec<ReportColumn>> {
-    let mut appended = Vec::new();
-    for column in shape.columns {
-        if let CsvColumn::RestOf(report) = column.csv {
-            appended = report_columns::of_report(report)?;
-        }
-    }
-    let own: Vec<String> = shape.columns.iter().filter_map(name).collect();
-    appended.retain(|column| !own.contains(&column.name));
-    Ok(appended)
+fn report_of(shape: &TableLayout) -> Option<&'static str> {
+    shape.columns.iter().find_map(|column| match column.csv {
+        CsvColumn::Report(name) => Some(name),
+        CsvColumn::Heading | CsvColumn::Absent => None,
+    })
+}
+
+fn own_cells(shape: &TableLayout, row: &Value) -> Vec<String> {
+    let cells = shape.columns.iter().zip(shape.optional_cells(row));
+    cells.filter(|(column, _)| !column.is_optional()).map(|(_, cell)| cell.unwrap_or_default()).collect()
 }
 
 /// Formats the heading of a report. A file gets a byte order mark in any case, because its rows are not known yet.
@@ -54,11 +57,7 @@ fn into_text(csv: csv::Writer<Vec<u8>>) -> Outcome<String> {
 }
 
 fn name(column: &Column) -> Option<String> {
-    match column.csv {
-        CsvColumn::Heading => Some(column.heading.to_ascii_lowercase().replace(' ', "_")),
-        CsvColumn::Named(name) => Some(name.to_owned()),
-        CsvColumn::Absent | CsvColumn::RestOf(_) => None,
-    }
+    (!column.is_optional()).then(|| column.heading.to_ascii_lowercase().replace(' ', "_"))
 }
 
 /// Adds the byte order mark without which Excel misreads other text than ASCII. Programs that read a pipe get none.
@@ -90,7 +89,7 @@ mod tests {
             columns: &[
                 column("NAME", "/name"),
                 column("TABLES ONLY", "/used").if_set(),
-                column("WHEN", "/used").csv("last_used"),
+                column("LAST USED", "/used"),
             ],
             name: "/name",
             view: as_sent,

@@ -7,7 +7,7 @@ mod report_columns;
 mod row_writer;
 mod table;
 
-pub(crate) use columns::{TableLayout, as_sent, column, rest_of_report, text_of};
+pub(crate) use columns::{TableLayout, as_sent, column, csv_of_report, text_of};
 pub(crate) use progress::{Progress, hide_progress};
 pub(crate) use row_writer::RowWriter;
 

@@ -8,13 +8,14 @@
 //! - `/scope/type+/scope/id` puts a colon between two values.
 //! - `/state=granted?/answer/at` counts only if the first member has that text.
 //!
-//! A column without `from` is a sentence, which each program words itself.
+//! A column without `from` is a sentence, which each program words itself. Here, the layout's view of a row has that
+//! sentence under the column's name.
 
 use super::columns::text_of;
 use crate::exit::{Failure, Outcome, ResultExt};
 use serde::Deserialize;
 use serde_json::Value;
-use std::collections::BTreeMap;
+use std::{borrow::Cow, cell::LazyCell, collections::BTreeMap};
 
 const DEFINITION: &str = include_str!("../../../api/api-types/report-columns.json");
 
@@ -28,10 +29,21 @@ pub(super) struct ReportColumn {
     otherwise: String,
 }
 
-impl ReportColumn {
-    pub(super) fn cell(&self, row: &Value) -> String {
-        self.from.as_deref().and_then(|from| value_of(row, from)).unwrap_or_else(|| self.otherwise.clone())
-    }
+/// Returns the cells of a row. The view is made only if a column needs it, because a file can have millions of rows.
+pub(super) fn cells(
+    columns: &[ReportColumn],
+    row: &Value,
+    view: fn(&Value) -> Cow<'_, Value>,
+) -> Vec<String> {
+    let worded = LazyCell::new(|| view(row));
+    let cell = |column: &ReportColumn| {
+        let found = match &column.from {
+            Some(from) => value_of(row, from),
+            None => value_of(&worded, &format!("/{}", column.name)),
+        };
+        found.unwrap_or_else(|| column.otherwise.clone())
+    };
+    columns.iter().map(cell).collect()
 }
 
 pub(super) fn of_report(name: &str) -> Outcome<Vec<ReportColumn>> {

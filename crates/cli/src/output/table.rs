@@ -30,7 +30,7 @@ pub(super) fn rows(shape: &TableLayout, rows: &[Value]) -> String {
         .enumerate()
         .filter(|(at, column)| !column.is_optional() || has_value(*at))
         .collect();
-    // People find a row by its names, so its id comes last. CSV keeps its order.
+    // People find a row by its names, so its id comes last.
     if shape.name == "/id" {
         shown.sort_by_key(|(_, column)| column.pointer == "/id");
     }

@@ -188,7 +188,7 @@ cases! {
         let planted = plant_token(&mut w);
         let confirm = ConfirmIdentity { user: user(NEW) };
         w.refused("a", confirm.clone(), Code::NotHeld);
-        w.refused(NEW, confirm.clone(), Code::InvalidState);
+        w.refused(NEW, confirm.clone(), Code::Forbidden);
         w.ok("root", confirm.clone());
         assert!(w.policy.token(planted).is_none());
         assert!(w.ok("root", confirm).events.is_empty());

@@ -154,7 +154,7 @@ mod tests {
     fn basic_suite_installs_no_server_browser_or_linter() {
         let table = Table::read().unwrap();
         let basic = table.suite("basic").unwrap();
-        assert_eq!(table.tools_of(basic), BTreeSet::from(["curl", "nextest", "vectors"]));
+        assert_eq!(table.tools_of(basic), BTreeSet::from(["curl", "history", "nextest", "vectors"]));
         assert!(basic.programs.is_empty());
     }
 }

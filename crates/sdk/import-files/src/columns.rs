@@ -64,6 +64,7 @@ impl Columns {
             "on",
             "reach",
             "until",
+            "active",
             "live",
             "incomplete",
             "user_id",

@@ -165,11 +165,9 @@ function WhatGoes({ preview }: { preview: Schema<"UninstallPreview"> }) {
     );
   return (
     <>
-      {preview.summary && (
-        <div className="consequences">
-          <PreviewTable summary={preview.summary} describe={describe} />
-        </div>
-      )}
+      <div className="consequences">
+        <PreviewTable summary={preview.summary} describe={describe} />
+      </div>
       <Facts facts={kinds.map(([title, count, names]) => [title, listed(count, names)])} />
     </>
   );

@@ -24,7 +24,7 @@ const removal = ({ id }: Ceiling) => remove("/ceilings/{id}", { path: { id } });
 function TakesFrom({ ceiling }: { ceiling: Ceiling }) {
   const { result, isChecking } = usePreview(removal(ceiling));
   if (isChecking) return "…";
-  return result?.summary?.exact ? t("{count} user|{count} users", { count: result.summary.gaining }) : t("Not known");
+  return result?.summary.exact ? t("{count} user|{count} users", { count: result.summary.gaining }) : t("Not known");
 }
 
 function CappedGrants() {

@@ -113,7 +113,7 @@ export function Compare() {
         />
       )}
       <Loaded query={query}>
-        {(diff) => diff.summary && <Differences diff={diff} summary={diff.summary} comparison={comparison} />}
+        {(diff) => <Differences diff={diff} summary={diff.summary} comparison={comparison} />}
       </Loaded>
     </>
   );

@@ -38,14 +38,14 @@ function useQuestion({ user, object, permission }: Comparison): string {
 
 async function readExport(comparison: Comparison, question: string): Promise<Export> {
   const { from, to, summary } = (await readDated(diffRequest(comparison, { names: NAMES_MAX }))).response;
-  const lines = [...(summary?.lines ?? [])];
-  let next = summary?.next;
+  const lines = [...summary.lines];
+  let next = summary.next;
   for (let pages = 1; typeof next === "number" && pages < EXPORTED_PAGES_MAX; pages++) {
     const page = (await read(diffRequest(comparison, { names: NAMES_MAX, lines_from: next }))).summary;
-    lines.push(...(page?.lines ?? []));
-    next = page?.next;
+    lines.push(...page.lines);
+    next = page.next;
   }
-  const gaps = summary ? words.limits(summary) : [];
+  const gaps = words.limits(summary);
   if (typeof next === "number") gaps.push(t("The list is longer than this file. Narrow it, or use the command line."));
   const asKey = (key: string) => key;
   return {

@@ -82,9 +82,7 @@ function Between({ from, to }: { from: string; to: string }) {
   const request = (page: SummaryPage) => diffRequest({ from, to }, page);
   return (
     <div className="effects">
-      <Loaded query={useRead(request({}))}>
-        {({ summary }) => summary && <Sides summary={summary} request={request} />}
-      </Loaded>
+      <Loaded query={useRead(request({}))}>{({ summary }) => <Sides summary={summary} request={request} />}</Loaded>
     </div>
   );
 }

@@ -1,10 +1,8 @@
 // The history as a file: one row for each event, with names for people and ids for programs.
 
 import { get } from "../../api/requests";
-import type { AuditEntry } from "../../api/types";
-import { resourceName } from "../../components/auditEntries";
 import { type Export, readPages } from "../../components/files";
-import { type FileColumns, tableOf } from "../../components/reportColumns";
+import { tableOf } from "../../components/reportColumns";
 import { t } from "../../i18n/texts";
 import { periodText } from "./span";
 import { unknownText } from "./unknownText";
@@ -14,15 +12,6 @@ export interface AuditFilter extends Partial<
 > {
   inherited?: "true";
 }
-
-const COLUMNS: FileColumns<AuditEntry> = {
-  report: "history",
-  first: [
-    ...["offset", "time", "type", "author", "author_username", "author_id", "user", "username", "user_id", "group"],
-    ...["group_id", "role", "role_id", "scope", "object_id", "before", "after", "reason", "command_id", "through"],
-  ],
-  worded: { scope: ({ object, scope }) => (object ? resourceName(object) : scope) },
-};
 
 /** `phrases` say the filters with names, such as "by Ada". */
 export async function auditExport(filter: AuditFilter, phrases: string[]): Promise<Export> {
@@ -41,6 +30,6 @@ export async function auditExport(filter: AuditFilter, phrases: string[]): Promi
       ...(filter.object && !filter.inherited ? [t("Changes on the object's folders, groups and roles.")] : []),
     ],
     filter: { ...filter },
-    ...tableOf(COLUMNS, entries),
+    ...tableOf({ report: "history" }, entries),
   };
 }

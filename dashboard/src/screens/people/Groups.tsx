@@ -20,7 +20,7 @@ import { PeopleHeading, useSearchField } from "./Users";
 
 type Group = Schema<"Group">;
 
-const EXPORTED: FileColumns<Group> = { report: "groups", first: ["slug", "name", "members", "id"] };
+const EXPORTED: FileColumns<Group> = { report: "groups" };
 
 export function NewGroup({ home }: { home?: Group["home"] }) {
   const goTo = useGoTo();

@@ -8,11 +8,7 @@ import { t } from "../../i18n/texts";
 
 type Query = NonNullable<NonNullable<Parameters<typeof get<"/users">>[1]>["query"]>;
 
-const COLUMNS: FileColumns<User> = {
-  report: "accounts",
-  first: ["username", "name", "email", "status", "administrator", "created", "id"],
-  worded: { administrator: (user) => user.administrator?.toString() },
-};
+const COLUMNS: FileColumns<User> = { report: "accounts" };
 
 /** `query` is that of the list on the screen, without its cursor. */
 export function PeopleExport({ name, kind, query }: { name: string; kind?: User["kind"]; query: Query }) {

@@ -157,7 +157,7 @@ function AllowedObjects({ user, permission, type }: { user: User; permission: st
     <Loaded query={query}>
       {({ pages }) => (
         <>
-          {pages.some((page) => page.complete === false) && (
+          {pages.some((page) => !page.complete) && (
             <Note icon="warn">{t("Objects on which you may not check the access of others are missing.")}</Note>
           )}
           <Table

@@ -78,19 +78,10 @@ function causeCells(end: "began" | "ended"): Record<string, (period: Period) => 
 
 const COLUMNS: FileColumns<Period> = {
   report: "periods",
-  first: [
-    ...["username", "name", "user_id", "scope", "scope_id", "permissions"],
-    ...["began", "ended"].flatMap((end) => [end, `${end}_version`, `${end}_cause`, `${end}_by`, `${end}_reason`]),
-    ...["through", "partial", "clock_corrected", "given_by"],
-  ],
   worded: {
-    scope: (it) => scopeName(it.scope),
-    permissions: (it) => it.permissions.join(" "),
     ...causeCells("began"),
     ...causeCells("ended"),
     through: (it) => sourcesOf(it).join("; "),
-    partial: (it) => String(it.partial),
-    clock_corrected: (it) => String(it.clock_corrected),
     given_by: (it) => originsOf(it).join("; "),
   },
 };

@@ -56,7 +56,7 @@ export function Approval<Response>(props: Props<Response>) {
   const approval = (reason?: string) => (length.error ? undefined : props.approval({ seconds, reason }));
   const previewed = usePreview(approval(), !save.isPending && !save.isSuccess);
   // Only an approval that begins the access has a preview that names the denies.
-  const overruled = previewed.result?.summary?.overruled ?? (props.overrulesDeny ? SOME_DENY : undefined);
+  const overruled = previewed.result?.summary.overruled ?? (props.overrulesDeny ? SOME_DENY : undefined);
   // A request that is known to overrule a deny needs one confirmation, whichever length the approver then chooses.
   const overruling = useOverruling(props.overrulesDeny ? SOME_DENY : overruled);
   const end = seconds === undefined || startsLater ? undefined : fullTime(now + seconds * 1_000);

@@ -6,35 +6,18 @@ import type { Escalation, Schema } from "../../api/types";
 import { conditions } from "../../components/eligibilities";
 import { ListExport } from "../../components/ListExport";
 import type { FileColumns } from "../../components/reportColumns";
-import { subjectName } from "../../components/names";
 import { t } from "../../i18n/texts";
 import { useMoment } from "../../shell/address";
 import { useCaller } from "../../shell/caller";
-import { requesterName, scopeOf } from "./words";
-
-const authors = (notes: Schema<"EscalationNote">[]) =>
-  notes.flatMap(({ by }) => (by ? (by.username ?? by.id) : [])).join(" ");
 
 const REQUEST_COLUMNS: FileColumns<Escalation> = {
   report: "requests",
-  first: [
-    ...["username", "name", "role", "scope", "scope_id", "state", "break_glass", "requested", "began", "ends"],
-    ...["approved_by", "refused_by", "reason", "ticket", "id", "direct"],
-  ],
-  worded: {
-    name: requesterName,
-    scope: scopeOf,
-    break_glass: (it) => String(!!it.rules.break_glass),
-    approved_by: (it) => authors(it.approvals),
-    refused_by: (it) => authors(it.denials),
-    direct: (it) => String(!!it.direct),
-  },
+  worded: { state: (it) => it.state, direct: (it) => (it.direct ? "yes" : "no") },
 };
 
 const ELIGIBILITY_COLUMNS: FileColumns<Schema<"Eligibility">> = {
   report: "eligibilities",
-  first: ["name", "subject", "role", "scope", "scope_id", "rules", "id"],
-  worded: { name: (it) => subjectName(it.subject), scope: scopeOf, rules: conditions },
+  worded: { rules: conditions },
 };
 
 export function RequestsExport() {

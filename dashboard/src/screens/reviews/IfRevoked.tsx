@@ -42,11 +42,11 @@ function Numbers({ review, item }: Props) {
       </span>
     );
   const { summary, others_hidden } = data;
-  const numbers = summary && headline(summary);
+  const numbers = headline(summary);
   if (numbers) return summary.gaining > 0 ? <b>{numbers}</b> : numbers;
   if (item.kind === "eligibility") return t("This right to ask ends.");
   return (
-    <span className="quiet">{summary?.exact && !others_hidden ? t("Nothing changes today.") : t("Not known")}</span>
+    <span className="quiet">{summary.exact && !others_hidden ? t("Nothing changes today.") : t("Not known")}</span>
   );
 }
 

@@ -13,17 +13,12 @@ export function Report({ review }: { review: Review }) {
   const { describe } = usePermissions();
   const columns: FileColumns<Item> = {
     report: "review_items",
-    first: [
-      ...["item", "who", "username", "effect", "has", "terms", "outcome", "still_has", "stayed_because"],
-      ...["answered_by", "answered_at", "answer_note", "role_grew"],
-    ],
     worded: {
       who: holderName,
       // The screen shortens a long list of permissions, and a report must not.
       has: (it) => it.permissions?.map(describe).join("; ") ?? contentOf(it, describe),
       terms: (it) => termsOf(it, String),
       still_has: (it) => it.still_has && remainingText(it.still_has),
-      role_grew: (it) => it.role_grew?.toString(),
     },
   };
   return (

@@ -27,11 +27,7 @@ const SCOPES: Record<Role["scope"], string> = {
   global: t("Platform-wide"),
 };
 
-const EXPORTED: FileColumns<Role> = {
-  report: "roles",
-  first: ["slug", "name", "scope", "permissions", "id"],
-  worded: { permissions: (role) => role.permissions.join(" ") },
-};
+const EXPORTED: FileColumns<Role> = { report: "roles" };
 
 function useRoleList() {
   const as_of = useMoment();

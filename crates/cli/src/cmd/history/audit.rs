@@ -9,7 +9,7 @@ use crate::{
         heading::{Heading, HeadingArgs},
         names::user_name,
         object_names::resolve_optional,
-        table_layouts::{AUDIT, AUDIT_FILE},
+        table_layouts::AUDIT,
         times::{parse_first_version, parse_last_version},
     },
     example::example,
@@ -134,7 +134,7 @@ async fn print_events(
         .version(log.as_ref().map(|log| log.head))
         .hash(log.as_ref().map(|log| log.head_hash));
     let out = heading.print(app, args)?.incomplete_if(!found.unknown.is_empty());
-    let mut writer = RowWriter::new(out, if out.format() == Format::Csv { &AUDIT_FILE } else { &AUDIT });
+    let mut writer = RowWriter::new(out, &AUDIT);
     // The heading's hash does not cover what was recorded after the head was read.
     let head = log.map_or(u64::MAX, |log| log.head.get());
     let is_covered = |row: &Value| row.get("offset").and_then(Value::as_u64) <= Some(head);

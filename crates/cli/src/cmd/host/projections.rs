@@ -26,7 +26,7 @@ const PROJECTION: TableLayout = TableLayout {
         column("STATUS", "/status"),
         column("BEHIND", "/behind"),
         column("VERSION", "/version"),
-        column("ACTIVE", "/read").csv("read"),
+        column("ACTIVE", "/read"),
         column("KEPT", "/kept"),
         column("NEW", "/new"),
         column("STOPPED AT", "/stopped"),

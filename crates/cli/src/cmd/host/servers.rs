@@ -13,7 +13,7 @@ const SHAPE: TableLayout = TableLayout {
         column("BUILD", "/build"),
         column("STARTED", "/started_at"),
         column("VERSION", "/version"),
-        column("LEASE UNTIL", "/expires_at").csv("alive_until"),
+        column("LEASE UNTIL", "/expires_at"),
     ],
     name: "/id",
     view: as_sent,

@@ -13,7 +13,7 @@ use crate::{
     },
     example::example,
     exit::{Exit, Failure, Outcome},
-    output::{TableLayout, column, rest_of_report, text_of},
+    output::{TableLayout, column, csv_of_report, text_of},
 };
 use charter_api_types::{
     Escalation, EscalationApproval, EscalationCreate, EscalationDryRun, EscalationNote, EscalationReason,
@@ -41,7 +41,7 @@ pub(super) const ESCALATION: TableLayout = TableLayout {
         column("CLUSTER", "/cluster").if_set(),
         column("TICKET", "/ticket").if_set(),
         column("REASON", "/reason"),
-        rest_of_report("requests"),
+        csv_of_report("requests"),
     ],
     name: "/id",
     view: in_words,
@@ -73,7 +73,7 @@ fn in_words(row: &Value) -> Cow<'_, Value> {
     };
     let notes = |notes: &[EscalationNote]| notes.iter().map(note).collect::<Vec<_>>();
     let mut words = json!({
-        "id": it.id, "user": requester(&it), "role": it.role, "scope": it.scope, "length": duration_text(it.seconds),
+        "id": it.id, "direct": it.direct.is_some(), "user": requester(&it), "role": it.role, "scope": it.scope, "length": duration_text(it.seconds),
         "state": it.state, "ends_at": it.ends_at, "ticket": it.ticket, "reason": it.reason, "extends": it.extends,
         "break_glass": it.rules.break_glass.then_some(if it.needs_review { "needs review" } else { "reviewed" }),
         "requested_at": it.requested_at, "activated_at": it.activated_at, "rules": rules_text(&it.rules),

@@ -18,7 +18,7 @@ use std::path::PathBuf;
 
 const INTEGRATION: TableLayout = TableLayout {
     columns: &[
-        column("APPLICATION", "/name").csv("integration"),
+        column("APPLICATION", "/name"),
         column("STATUS", "/status"),
         column("FOLDER", "/folder/object/external_id"),
         column("USERS", "/usage/users"),

@@ -34,7 +34,7 @@ const PENDING: TableLayout = TableLayout {
     columns: &[
         column("USERNAME", "/user/username /user/id"),
         column("UNTIL", "/expires_at"),
-        column("EMAIL", "/email_status").csv("letter"),
+        column("EMAIL", "/email_status"),
     ],
     name: "/user/username /user/id",
     view: as_sent,

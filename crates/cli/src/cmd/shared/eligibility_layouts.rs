@@ -1,7 +1,7 @@
 //! How eligibilities and their rules are printed.
 
 use super::values::counted;
-use crate::output::{TableLayout, column, rest_of_report, text_of};
+use crate::output::{TableLayout, column, csv_of_report, text_of};
 use charter_api_types::{Eligibility, EscalationRules};
 use charter_events::duration_text;
 use serde::Deserialize;
@@ -15,7 +15,7 @@ pub(crate) const ELIGIBILITY: TableLayout = TableLayout {
         column("ROLE", "/role"),
         column("ON", "/scope"),
         column("RULES", "/rules"),
-        rest_of_report("eligibilities"),
+        csv_of_report("eligibilities"),
     ],
     name: "/id",
     view: in_words,

@@ -9,7 +9,7 @@ use super::{
 use crate::{
     app::App,
     exit::{Exit, Outcome},
-    output::{Format, TableLayout, as_sent, column, rest_of_report},
+    output::{Format, TableLayout, as_sent, column, csv_of_report},
 };
 use charter_api_types::{
     AccessPeriod, AccessPeriods, AuditActor, Change, GroupRef, PeriodCause, PeriodEligibility, PeriodGrant,
@@ -42,27 +42,7 @@ const TABLE: TableLayout = TableLayout {
 };
 
 const FILE: TableLayout = TableLayout {
-    columns: &[
-        column("USER", "/user"),
-        column("USER ID", "/user_id"),
-        column("OBJECT", "/object"),
-        column("PERMISSIONS", "/permissions"),
-        column("BEGAN", "/began/at"),
-        column("BEGAN VERSION", "/began/version"),
-        column("BEGAN CAUSE", "/began/cause"),
-        column("BEGAN BY", "/began/by"),
-        column("BEGAN REASON", "/began/reason"),
-        column("ENDED", "/ended/at"),
-        column("ENDED VERSION", "/ended/version"),
-        column("ENDED CAUSE", "/ended/cause"),
-        column("ENDED BY", "/ended/by"),
-        column("ENDED REASON", "/ended/reason"),
-        column("THROUGH", "/through"),
-        column("PARTIAL", "/partial"),
-        column("CLOCK CORRECTED", "/clock_corrected"),
-        column("GIVEN BY", "/given_by"),
-        rest_of_report("periods"),
-    ],
+    columns: &[csv_of_report("periods")],
     view: |row| {
         AccessPeriod::deserialize(row).map_or(Cow::Borrowed(row), |period| Cow::Owned(file_row(&period)))
     },
@@ -205,7 +185,6 @@ impl PeriodReport {
     fn table_row(&self, period: &AccessPeriod) -> Value {
         let permissions = shortened(period.permissions.iter().map(ToString::to_string).collect());
         let began = period.began.as_ref().map(|cause| cause_cells(cause, Change::Gained));
-        let began = began.unwrap_or_else(|| json!({"at": "earlier"}));
         let partial = period.partial.then_some("at times only a part of the folder");
         let notes: Vec<&str> =
             partial.into_iter().chain(period.clock_corrected.then_some("clock corrected")).collect();
@@ -213,7 +192,7 @@ impl PeriodReport {
             "user": self.user.is_none().then(|| period.user.to_string()),
             "object": (self.user.is_some() || self.period.every_place || self.eligible).then(|| scope_name(&period.scope)),
             "permissions": (!matches!(self.permission, Some(PermissionSelection::Key(_)))).then_some(permissions),
-            "began": began,
+            "began": began.unwrap_or_else(|| json!({"at": "earlier"})),
             "ended": period.ended.as_ref().map(|cause| cause_cells(cause, Change::Lost)),
             "through": shortened(through(period, Detail::WithOrigin)),
             "note": (!notes.is_empty()).then_some(notes),
@@ -229,18 +208,17 @@ fn shortened(mut items: Vec<String>) -> Vec<String> {
     items
 }
 
+/// Returns the columns of a file that are sentences.
 fn file_row(period: &AccessPeriod) -> Value {
+    let began = period.began.as_ref().map(|cause| cause_cells(cause, Change::Gained)).unwrap_or_default();
+    let ended = period.ended.as_ref().map(|cause| cause_cells(cause, Change::Lost)).unwrap_or_default();
     json!({
-        "user": period.user.to_string(),
-        "user_id": period.user.id,
-        "object": scope_name(&period.scope),
-        "permissions": period.permissions,
-        "began": period.began.as_ref().map(|cause| cause_cells(cause, Change::Gained)),
-        "ended": period.ended.as_ref().map(|cause| cause_cells(cause, Change::Lost)),
+        "began_cause": began.get("cause"),
+        "began_by": began.get("by"),
+        "ended_cause": ended.get("cause"),
+        "ended_by": ended.get("by"),
         "through": through(period, Detail::Source),
         "given_by": through(period, Detail::WithOrigin),
-        "partial": period.partial,
-        "clock_corrected": period.clock_corrected,
     })
 }
 
@@ -257,11 +235,9 @@ fn cause_cells(cause: &PeriodCause, change: Change) -> Value {
     let reason = cause.reason.as_ref().map(|reason| format!(": \"{reason}\"")).unwrap_or_default();
     json!({
         "at": cause.at,
-        "version": cause.policy_version,
         "text": format!("{what}{person}{reason}"),
         "cause": what,
         "by": by,
-        "reason": cause.reason,
     })
 }
 

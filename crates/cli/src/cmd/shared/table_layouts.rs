@@ -1,7 +1,7 @@
 //! How each kind of resource is shown in tables, and by which name other commands take it.
 
 use super::values::is_true;
-use crate::output::{TableLayout, as_sent, column, rest_of_report, text_of};
+use crate::output::{TableLayout, as_sent, column, csv_of_report, text_of};
 use serde_json::{Value, json};
 use std::borrow::Cow;
 
@@ -33,7 +33,7 @@ pub(crate) const ACCOUNT: TableLayout = TableLayout {
         column("ADMINISTRATOR", "/administrator"),
         column("GROUPS", "/groups").if_set(),
         column("LAST SIGN-IN", "/last_sign_in").if_set(),
-        rest_of_report("accounts"),
+        csv_of_report("accounts"),
     ],
     view: account_in_words,
     ..USER
@@ -59,7 +59,7 @@ pub(crate) const ROLE: TableLayout = TableLayout {
         column("NAME", "/name"),
         column("SCOPE", "/scope"),
         column("PERMISSIONS", "/permissions"),
-        rest_of_report("roles"),
+        csv_of_report("roles"),
     ],
     name: "/slug",
     view: as_sent,
@@ -82,7 +82,7 @@ pub(crate) const GROUP: TableLayout = TableLayout {
         column("GROUP", "/slug"),
         column("NAME", "/name"),
         column("MEMBERS", "/members"),
-        rest_of_report("groups"),
+        csv_of_report("groups"),
     ],
     name: "/slug",
     view: as_sent,
@@ -137,10 +137,10 @@ pub(crate) const GRANT: TableLayout = TableLayout {
         column("REACH", "/reach"),
         column("FROM", "/not_before").if_set(),
         column("UNTIL", "/expires_at"),
-        column("ACTIVE", "/active").csv("live"),
+        column("ACTIVE", "/active"),
         column("GIVEN BY", "/given_by").if_set(),
         column("ADDED TO THE GROUP BY", "/added_by").if_set(),
-        rest_of_report("grants"),
+        csv_of_report("grants"),
     ],
     name: "/id",
     view: grant_in_words,
@@ -175,7 +175,7 @@ pub(crate) const TOKEN: TableLayout = TableLayout {
         column("NAME", "/name"),
         column("ISSUED", "/issued_at"),
         column("UNTIL", "/expires_at"),
-        column("PERMISSIONS", "/permissions").csv("ceiling"),
+        column("PERMISSIONS", "/permissions"),
         column("MADE BY", "/made_by/username"),
         column("SECRET LOST", "/secret_lost").if_set(),
     ],
@@ -235,14 +235,11 @@ pub(crate) const AUDIT: TableLayout = TableLayout {
         column("REASON", "/reason"),
         column("MOVEMENT", "/movement/kind").if_set(),
         column("ACCESS ENDED", "/movement/access_ended_at").if_set(),
-        rest_of_report("history"),
+        csv_of_report("history"),
     ],
     name: "/offset",
-    view: |row| audit_in_words(row, shorten),
+    view: audit_in_words,
 };
-
-/// The same entries with whole values.
-pub(crate) const AUDIT_FILE: TableLayout = TableLayout { view: |row| audit_in_words(row, text_of), ..AUDIT };
 
 /// Names a scope: `global`, `type:external_id`, or a note that the caller may not see it.
 pub(crate) fn scope_name(scope: &Value) -> String {
@@ -381,7 +378,7 @@ pub(crate) fn effective_in_words(row: &Value) -> Cow<'_, Value> {
     Cow::Owned(json!({"permission": row.get("permission"), "state": state, "from": from}))
 }
 
-fn audit_in_words(row: &Value, word: fn(&Value) -> String) -> Cow<'_, Value> {
+fn audit_in_words(row: &Value) -> Cow<'_, Value> {
     let text = |at: &str| row.pointer(at).filter(|v| !v.is_null()).map(text_of);
     let who = text("/actor/user/username")
         .or_else(|| text("/actor/user/id"))
@@ -403,7 +400,7 @@ fn audit_in_words(row: &Value, word: fn(&Value) -> String) -> Cow<'_, Value> {
         resource("object"),
     ];
     let on: Vec<String> = about.into_iter().flatten().collect();
-    let side = |at: &str| row.get(at).and_then(Value::as_object).map(|side| members_in_words(side, word));
+    let side = |at: &str| row.get(at).and_then(Value::as_object).map(members_in_words);
     let change = text("/new/summary").or_else(|| match (side("old"), side("new")) {
         (Some(old), Some(new)) => Some(format!("{old} -> {new}")),
         (Some(old), None) => Some(format!("was {old}")),
@@ -416,11 +413,11 @@ fn audit_in_words(row: &Value, word: fn(&Value) -> String) -> Cow<'_, Value> {
     Cow::Owned(row)
 }
 
-fn members_in_words(members: &serde_json::Map<String, Value>, word: fn(&Value) -> String) -> String {
+fn members_in_words(members: &serde_json::Map<String, Value>) -> String {
     let parts = members.iter().map(|(member, value)| {
         let name = value.get("username").or_else(|| value.get("id")).unwrap_or(value);
         let kind = value.get("kind").map(|kind| format!("{} ", text_of(kind))).unwrap_or_default();
-        format!("{member}={kind}{}", word(name))
+        format!("{member}={kind}{}", shorten(name))
     });
     parts.collect::<Vec<_>>().join(" ")
 }

@@ -17,7 +17,7 @@ const CONNECTIONS: usize = 4;
 async fn serve() -> SocketAddr {
     let allow = async |headers: HeaderMap| {
         let answer = json!({"allowed": [true], "unknown_objects": [], "policy_version": 1});
-        ([("x-request-id", headers.get("x-request-id").unwrap().clone())], Json(answer))
+        ([("charter-echo", headers.get("charter-echo").unwrap().clone())], Json(answer))
     };
     let routes = Router::new().route("/api/v1/check/batch/short", post(allow));
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();

@@ -38,7 +38,7 @@ async fn grant_is_unused_only_after_whole_days_and_lists_count_as_use() {
     let replaced = site.api.grant("user:bob", &[RESTART], "server:s1").await;
     site.check("bob", RESTART, "server:s2").await;
     site.pass(29 * DAY).await;
-    assert_eq!(site.get("/findings").await["counts"].as_array().unwrap().len(), 4);
+    assert_eq!(site.get("/findings").await["counts"].as_array().unwrap().len(), 5);
     assert!(found(&site, "unused_grant").await.is_empty());
     site.check("bob", RESTART, "server:s1").await;
     site.apply(&revocation(replaced)).await;

@@ -77,8 +77,8 @@ const TOKEN: TableLayout = TableLayout {
     view: as_sent,
 };
 
-/// What a spreadsheet has in `through` for a grant of the user's own. Earlier builds wrote it, and filters may use it.
-const OWN_GRANT_IN_CSV: &str = "himself";
+/// What the report has in `through` for a grant that is not a group's.
+const OWN_GRANT: &str = "(direct)";
 
 /// A row of the report in a spreadsheet.
 const ROW: TableLayout = TableLayout {
@@ -100,7 +100,7 @@ fn grant_and_through(row: &Value) -> Cow<'_, Value> {
     let mut view = grant_in_words(row).into_owned();
     let through = match row.get("through").and_then(Value::as_str) {
         Some(slug) => format!("group:{slug}"),
-        None => "(direct)".to_owned(),
+        None => OWN_GRANT.to_owned(),
     };
     if let Some(members) = view.as_object_mut() {
         members.insert("through".to_owned(), through.into());
@@ -207,7 +207,7 @@ fn rows(report: &Report) -> Vec<Value> {
         rows.push(json!({
             "section": Section::Grants.csv_name(),
             "place": words.get("on"), "what": words.get("what"), "state": words.get("effect"),
-            "through": group.as_deref().unwrap_or(OWN_GRANT_IN_CSV), "begins": words.get("not_before"),
+            "through": group.as_deref().unwrap_or(OWN_GRANT), "begins": words.get("not_before"),
             "ends": words.get("expires_at"), "detail": words.get("reach"),
         }));
     }

@@ -73,8 +73,8 @@ fn grant_from_json(grant: &mut Members) {
 
 fn grant_from_csv(grant: &mut Members) -> Result<(), String> {
     let start = grant.remove("begins").filter(|start| !start.is_null() && start != "");
-    // Without its start, such a grant would begin at once.
-    if grant.remove("live").is_some_and(|live| live != "yes") {
+    // Without its start, such a grant would begin at once. Stored files of releases up to 0.6.0 call the column `live`.
+    if grant.remove("active").or_else(|| grant.remove("live")).is_some_and(|active| active != "yes") {
         let start = start
             .ok_or("the grant is not active, and the list lacks its start: use `charter export grants`")?;
         insert(grant, "not_before", start)?;

@@ -8,7 +8,7 @@ use crate::{
         shared::{args::LimitArgs, lists::print_rows, names::user_name},
     },
     exit::Outcome,
-    output::{Format, TableLayout, column, rest_of_report, text_of},
+    output::{Format, TableLayout, column, csv_of_report, text_of},
 };
 use charter_api_types::{AccessRequest, Escalation, EscalationNote};
 use charter_events::{Timestamp, duration_text};
@@ -27,7 +27,7 @@ pub(super) const REQUEST: TableLayout = TableLayout {
         column("LENGTH", "/length"),
         column("STATE", "/state"),
         column("REASON", "/reason"),
-        rest_of_report("requests"),
+        csv_of_report("requests"),
     ],
     name: "/id",
     view: in_words,

@@ -64,7 +64,7 @@ pub(super) const ITEM: TableLayout = TableLayout {
         column("STILL HAS", "/still_has"),
         column("ROLE GREW", "/role_grew").if_set(),
         column("GIVEN BY", "/given_by"),
-        crate::output::rest_of_report("review_items"),
+        crate::output::csv_of_report("review_items"),
     ],
     name: "/number",
     view: item_in_words,
@@ -84,7 +84,7 @@ pub(super) const ANSWERED_ITEM: TableLayout = TableLayout {
         column("ROLE GREW", "/role_grew"),
         column("STILL HAS", "/still_has"),
         column("GIVEN BY", "/given_by"),
-        crate::output::rest_of_report("review_items"),
+        crate::output::csv_of_report("review_items"),
     ],
     ..ITEM
 };
@@ -125,6 +125,7 @@ fn item_in_words(row: &Value) -> Cow<'_, Value> {
         "number": it.number,
         "who": if is_true(row, "subject_inactive") { format!("{who} ({status})") } else { who.to_owned() },
         "has": access_in_words(&it, word("what").unwrap_or("a deleted role"), word("reach")),
+        "terms": terms_in_words(&it, word("reach")),
         "on": row.get("scope").map(scope_name),
         "last_use": it.last_use.as_ref().map(use_in_words),
         "still_has": it.still_has.as_ref().map(remaining_in_words),
@@ -151,10 +152,15 @@ fn access_in_words(item: &ReviewItem, content: &str, reach: Option<&str>) -> Str
         }
         ReviewItemKind::Membership => format!("membership of {group}"),
     }];
-    parts.extend(reach.map(|reach| format!("({reach})")));
+    parts.extend(terms_in_words(item, reach));
+    parts.join(" ")
+}
+
+fn terms_in_words(item: &ReviewItem, reach: Option<&str>) -> Vec<String> {
+    let mut parts = Vec::from_iter(reach.map(|reach| format!("({reach})")));
     parts.extend(item.not_before.map(|start| format!("from {start}")));
     parts.extend(item.expires_at.map(|end| format!("until {end}")));
-    parts.join(" ")
+    parts
 }
 
 fn remaining_in_words(remaining: &RemainingAccess) -> String {

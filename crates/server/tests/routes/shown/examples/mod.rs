@@ -22,8 +22,8 @@ impl Site {
         api.admin("PUT", "/catalog/docs", catalog(0)).await.ok(200);
         let site = Self { token: api.admin.clone(), api };
         site.all(&[
-            "folder create top",
-            "folder create sub --in folder:top",
+            "object folder create top",
+            "object folder create sub --in folder:top",
             "object create doc:plan --in folder:sub",
             "user create bob",
             "group create team",
