@@ -143,7 +143,7 @@ run-with-services:
 	$(if $(filter postgres,$(STORE)),CHARTER_DATA=$${CHARTER_DATA:-$(SERVICES_FOLDER)/charter}) \
 	$(SERVICES) --folder $(SERVICES_FOLDER) $(if $(filter sqlite,$(STORE)),--without-postgres) \
 	  $(if $(filter none,$(BUS)),--without-nats) run -- \
-	  bash -c '$(if $(filter postgres,$(STORE)),$(CHARTER) migrate && )exec $(CHARTER) serve $(SERVE)'
+	  bash -c '$(if $(filter postgres,$(STORE)),$(CHARTER) system migrate && )exec $(CHARTER) serve $(SERVE)'
 
 minetest: need-cargo need-cc ## build the modules, their runtimes and the agent, beside the program of `make run`
 	$(call build-programs,charter $(MODULE_PROGRAMS))

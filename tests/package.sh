@@ -118,7 +118,7 @@ printf 'GET /assets/dashboard.js HTTP/1.0\r\n\r\n' |
   openssl s_client -quiet -connect "${CHARTER_SERVER#https://}" >"$work/response" 2>/dev/null
 tail -c "$(wc -c <dashboard/dist/assets/dashboard.js)" "$work/response" | cmp - dashboard/dist/assets/dashboard.js
 echo "the Minetest module of the package starts"
-charter module install "$root/usr/libexec/charter/charter-module-minetest"
+charter application module install "$root/usr/libexec/charter/charter-module-minetest"
 
 echo "the unit for an application's tables is confined, and its command feeds the server"
 sync_unit=${unit%.service}-sync@.service
@@ -165,12 +165,12 @@ fi
 mapfile -t variables < <(unit=$agent_unit setting Environment | sed "s,%S,/var/lib,; s,=/,=$root/,")
 read -ra command < <(unit=$agent_unit setting ExecStart)
 as_agent+=(env -i "PATH=$root/usr/bin" "${variables[@]}")
-charter agent enroll -q eu-1 |
+charter system agent enroll -q eu-1 |
   "${as_agent[@]}" charter-agent enroll --server "$(sed -n 's/ *agents://p' "$work/banner")"
 "${as_agent[@]}" "${command[@]}" &
 agent=$!
-for _ in {1..300}; do [[ $(charter agent ls) == *connected* ]] && break; sleep 0.1; done
-[[ $(charter agent ls) == *connected*minetest* ]]
+for _ in {1..300}; do [[ $(charter system agent ls) == *connected* ]] && break; sleep 0.1; done
+[[ $(charter system agent ls) == *connected*minetest* ]]
 kill "$agent"; wait "$agent"; agent=
 package --purge charter-agent
 [[ ! -e $agent_unit && -s $root/var/lib/charter-agent/identity.json ]]

@@ -96,11 +96,11 @@ def test_connectors_mirror_an_escalation_and_one_takes_over(node: Node) -> None:
 
     installation.charter(server, "user create alice")
     for offer in ("kubernetes-edit --on namespace:prod/payments", "kubernetes-cluster-admin --on cluster:prod"):
-        installation.charter(server, f"eligibility give alice --max 1h --role {offer}")
+        installation.charter(server, f"request eligibility give alice --max 1h --role {offer}")
     eventually(lambda: run(*check.split(), variables=administrator))
     alice = administrator | cluster.variables_of("alice") | {"CHARTER_CONFIG": f"{node.folder}/alice.toml"}
     link = installation.charter(server, "user reset-link alice")
-    run("charter", "reset-password", "--stdin", stdin=f"{link}\n{alice['CHARTER_PASSWORD']}\n", variables=alice)
+    run("charter", "account", "reset-password", "--stdin", stdin=f"{link}\n{alice['CHARTER_PASSWORD']}\n", variables=alice)
     run("charter", "login", "alice", variables=alice)
     run(PROGRAMS / "kubectl-escalate", *ESCALATE, variables=alice)
 

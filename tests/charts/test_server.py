@@ -33,7 +33,7 @@ def test_server_on_sqlite_drains_and_keeps_its_data_through_maintenance(node: No
     assert installation.answers_checks(server)
     backup = node.folder / "copy.backup"
     backup.write_text(server.exec(f"cat {installation.charter(server, 'backup -o name')}") + "\n")
-    installation.charter(server, f"backup verify {backup}")
+    installation.charter(server, f"system backup verify {backup}")
 
     server.send(signal.SIGTERM)
     eventually(lambda: not server.passes("readinessProbe"))
@@ -42,7 +42,7 @@ def test_server_on_sqlite_drains_and_keeps_its_data_through_maintenance(node: No
     assert server.exit_code() == 0
 
     idle = server.successor()
-    idle.exec("charter recover-admin --username grace --password-stdin", stdin=PASSWORD)
+    idle.exec("charter system recover-admin --username grace --password-stdin", stdin=PASSWORD)
     idle.kill()
     installation.helm("upgrade", values)
     server = idle.successor()
@@ -70,8 +70,8 @@ def test_replicas_on_postgresql_and_nats_answer_through_an_upgrade(node: Node) -
     assert installation.answers_checks(first) and installation.answers_checks(second)
 
     # The second server passes this on to the first.
-    installation.charter(first, f"module install {MODULE}")
-    eventually(lambda: installation.charter(second, "module call minetest GET servers"))
+    installation.charter(first, f"application module install {MODULE}")
+    eventually(lambda: installation.charter(second, "application module call minetest GET servers"))
 
     installation.charter(first, "user create prometheus --kind service")
     installation.charter(first, "grant allow prometheus -p core.projection.read")

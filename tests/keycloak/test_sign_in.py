@@ -52,7 +52,7 @@ def test_step_up_with_a_code_ends_the_old_session_too(site: Installation) -> Non
 def test_device_flow_works_when_the_client_requires_pkce(site: Installation) -> None:
     site.start()
     site.log_in(site.add_user("grace"))
-    assert "grace" in site.run("whoami").ended(0)
+    assert "grace" in site.run("account whoami").ended(0)
 
 
 def test_command_line_sends_a_user_without_a_password_to_keycloak(site: Installation, clock: Clock) -> None:
@@ -79,5 +79,5 @@ def test_device_flow_that_is_turned_off_is_explained(site: Installation) -> None
     site.start()
     site.log_in(site.add_user("grace"))
     site.realm.change(site.client, {DEVICE_FLOW: "false"})
-    assert "step-up --browser" in site.run("account step-up").ended(1)
+    assert "account step-up --browser" in site.run("account step-up").ended(1)
     site.server.printed("Client is not allowed to initiate OAuth 2.0 Device Authorization Grant")

@@ -59,9 +59,9 @@ def test_client_for_devices_needs_its_own_logout_url(site: Installation) -> None
     grace = site.add_user("grace")
     site.log_in(grace)
     sign_out(site, grace)
-    site.run("whoami").ended(0)
+    site.run("account whoami").ended(0)
 
     site.realm.change(client, {"backchannel.logout.url": f"{site.url}/api/v1/session/oidc/sign-out"})
     site.log_in(grace)
     sign_out(site, grace)
-    site.run("whoami").ended(4)
+    site.run("account whoami").ended(4)

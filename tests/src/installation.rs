@@ -45,7 +45,7 @@ impl Installation {
     /// Fails if the migration fails.
     pub fn in_database(database: charter_test_services::Database) -> anyhow::Result<Self> {
         let installation = Self::unmigrated(Some(database))?;
-        installation.run_ok(&["migrate"])?;
+        installation.run_ok(&["system", "migrate"])?;
         Ok(installation)
     }
 
@@ -175,7 +175,7 @@ impl Installation {
     /// Fails if the program can't be started.
     pub fn run(&self, arguments: &[&str]) -> anyhow::Result<Output> {
         let mut command = self.command()?;
-        if let (Some(database), Some(&"migrate")) = (&self.database, arguments.first()) {
+        if let (Some(database), Some(&"migrate")) = (&self.database, arguments.get(1)) {
             command.env("CHARTER_MIGRATION_URL", &database.owner_url);
         }
         command.args(arguments).output().context("the program can't be started")
@@ -201,9 +201,9 @@ impl Installation {
     /// Verifies the hash of every event in the log. No server has to run.
     ///
     /// # Errors
-    /// Fails with the output of `charter verify`.
+    /// Fails with the output of `charter system verify`.
     pub fn verify(&self) -> anyhow::Result<()> {
-        self.run_ok(&["verify"]).map(drop)
+        self.run_ok(&["system", "verify"]).map(drop)
     }
 }
 

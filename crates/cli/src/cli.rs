@@ -1,6 +1,6 @@
-//! The command line: every verb in one place. Only parses; each verb is implemented in its own file under `cmd`.
+//! The command line, together with `verb_groups`. Only parses; each verb is implemented in its own file under `cmd`.
 
-use crate::{app::Globals, cmd};
+use crate::{app::Globals, cmd, verb_groups};
 use clap::{Parser, Subcommand};
 
 /// Charter decides who may do what, and explains why.
@@ -13,7 +13,7 @@ pub(crate) struct Cli {
     pub(crate) verb: Verb,
 }
 
-/// Every verb. Each verb works directly after `charter`, and `verb_groups` puts many below another verb too.
+/// The verbs that follow `charter` directly.
 #[derive(Debug, Subcommand)]
 pub(crate) enum Verb {
     /// May this user do this? (exit code 0 yes, 3 no)
@@ -31,10 +31,7 @@ pub(crate) enum Verb {
 
     /// People and services
     #[command(subcommand)]
-    User(cmd::manage::user::Verb),
-    /// Invitations: list, accept, resend or withdraw them
-    #[command(subcommand)]
-    Invitation(cmd::manage::invitation::Verb),
+    User(verb_groups::User),
     /// Groups of users
     #[command(subcommand)]
     Group(cmd::manage::group::Verb),
@@ -48,25 +45,10 @@ pub(crate) enum Verb {
     Acl(cmd::manage::acl::Args),
     /// Objects and folders
     #[command(subcommand)]
-    Object(cmd::manage::object::Verb),
-    /// Folders, which hold other objects
-    #[command(subcommand)]
-    Folder(cmd::manage::folder::Verb),
-    /// List the permissions and object types in the catalog
-    #[command(subcommand)]
-    Permission(cmd::manage::permission::Verb),
-    /// Register permissions and object types, or print them as code
-    #[command(subcommand)]
-    Catalog(cmd::manage::catalog::Verb),
+    Object(verb_groups::Object),
     /// Applications and their permissions
-    #[command(subcommand, name = "application")]
-    Integration(cmd::manage::integration::Verb),
-    /// Install, upgrade, uninstall and call modules
     #[command(subcommand)]
-    Module(cmd::manage::module::Verb),
-    /// Enroll, list and revoke the agents of nodes
-    #[command(subcommand)]
-    Agent(cmd::manage::agent::Verb),
+    Application(verb_groups::Application),
     /// Deploy an app with its access rules, or roll it back
     Deploy(cmd::manage::deploy::Args),
     /// Limit what anyone can be given
@@ -74,15 +56,12 @@ pub(crate) enum Verb {
     Ceiling(cmd::manage::ceiling::Verb),
     /// Ask for access, or answer a request
     #[command(subcommand)]
-    Request(cmd::manage::request::Verb),
+    Request(verb_groups::Request),
     /// Have owners confirm or revoke access
     #[command(subcommand)]
     Review(cmd::manage::review::Verb),
     /// Take a role for a time; approve, end and review escalations
     Escalate(cmd::manage::escalate::Args),
-    /// Say who may ask for which role
-    #[command(subcommand)]
-    Eligibility(cmd::manage::eligibility::Verb),
     /// Import many users, groups or grants from a file
     #[command(subcommand)]
     Import(cmd::manage::import::Verb),
@@ -91,24 +70,9 @@ pub(crate) enum Verb {
     Export(cmd::manage::import::export::Verb),
 
     /// Show who changed what, when and why
-    Audit(cmd::history::audit::Args),
-    /// Show who signed in, and who tried
-    #[command(subcommand)]
-    SignIn(cmd::history::sign_ins::Verb),
-    /// Show recorded access checks, and explain their answers
-    Decisions(Box<cmd::history::decisions::Args>),
-    /// Find access that is probably not needed, and remove it
-    Findings(cmd::history::findings::Args),
-    /// Show who gained or lost which permission between two versions
-    Diff(cmd::history::diff::Args),
+    Audit(Box<verb_groups::AuditArgs>),
     /// Undo an earlier change by making the opposite one
     Undo(cmd::history::undo::Args),
-    /// Print the events of the log
-    #[command(subcommand)]
-    Events(cmd::history::events::Verb),
-    /// Print the log's head, signed checkpoints and proofs
-    #[command(subcommand)]
-    Log(cmd::log::Verb),
     /// Follow the log, and decide in this process
     Follow(cmd::history::follow::Args),
     /// Print who gains and loses a permission, or publish that to NATS
@@ -116,30 +80,9 @@ pub(crate) enum Verb {
 
     /// Sign in
     Login(cmd::account::login::Args),
-    /// Sign out
-    Logout,
-    /// Show who is signed in, and at which server
-    Whoami,
-    /// Change your password
-    Password(cmd::account::login::Password),
-    /// Request a link to replace a forgotten password
-    ForgotPassword(cmd::account::password_reset::Forgot),
-    /// Choose a new password with a reset link
-    ResetPassword(cmd::shared::links::LinkArgs),
-    /// Second factors: an authenticator app, recovery codes
+    /// Your password, factors and tokens
     #[command(subcommand)]
-    Factor(cmd::account::factor::Verb),
-    /// Prove who you are again, for a step that demands it
-    StepUp(cmd::account::login::StepUp),
-    /// API tokens, yours or those of a service
-    #[command(subcommand)]
-    Token(cmd::account::token::Verb),
-    /// Your sessions, and those of others
-    #[command(subcommand)]
-    Session(cmd::account::session::Verb),
-    /// The servers you use, with your sign-in at each
-    #[command(subcommand)]
-    Context(cmd::account::context::Verb),
+    Account(verb_groups::Account),
 
     /// Connect your first application
     Init(cmd::set_up::init::Args),
@@ -156,39 +99,9 @@ pub(crate) enum Verb {
 
     /// Run the server
     Serve(Box<cmd::host::serve::Args>),
-    /// Check or show the server's configuration
+    /// Backups, keys and repairs
     #[command(subcommand)]
-    Config(cmd::host::config::Verb),
-    /// List the running servers of this installation
-    Servers,
-    /// Show the server's clock, or confirm that it is right
-    Clock(cmd::host::clock::Args),
-    /// Show or rebuild the tables for the history and SQL
-    #[command(subcommand)]
-    Projections(cmd::host::projections::Verb),
-    /// List or replace the keys of the installation
-    #[command(subcommand)]
-    Keys(cmd::host::keys::Verb),
-    /// Take, verify or list backups
-    Backup(cmd::host::backup::Args),
-
-    /// Restore a backup and its later events into an empty store
-    Restore(Box<cmd::offline::restore::Args>),
-    /// Show lost events, or agree to continue without them
-    AcceptLoss(cmd::offline::accept_loss::Args),
-    /// Update the schema of a store
-    Migrate(cmd::offline::migrate::Args),
-    /// Make a user an administrator again, on the server's host
-    RecoverAdmin(cmd::offline::recover::Args),
-    /// Examine a store and its stream, without changing them
-    Doctor(cmd::offline::doctor::Args),
-    /// Verify every hash of a log
-    Verify(cmd::offline::verify::Args),
-    /// Verify, export, import or query a whole log
-    #[command(subcommand)]
-    Replay(cmd::offline::replay::Verb),
-    /// Test policies: check scenario files against the evaluator
-    Test(cmd::offline::test::Args),
+    System(verb_groups::System),
     /// Generate logs for measurements
     #[command(subcommand)]
     Bench(cmd::offline::bench::Verb),

@@ -13,6 +13,7 @@ use charter_server::{
 use clap::{ArgMatches, Command, FromArgMatches, parser::ValueSource};
 use std::path::{Path, PathBuf};
 
+const SYSTEM: &str = "system";
 /// The verbs on the host that read the file, because they share options with the server.
 const VERBS: [&str; 9] =
     ["serve", "migrate", "doctor", "recover-admin", "backup", "restore", "accept-loss", "replay", "verify"];
@@ -28,7 +29,7 @@ pub(crate) fn parse_command_line() -> Outcome<Cli> {
             );
         }
         matches = help::parse(help::command().mut_subcommand("serve", with_flags_only));
-    } else if let Some((verb, verb_matches)) = matches.subcommand()
+    } else if let Some((verb, verb_matches)) = verb_of(&matches)
         && VERBS.contains(&verb)
     {
         // These two verbs also run far from any server, where such variables may mean anything.
@@ -37,10 +38,14 @@ pub(crate) fn parse_command_line() -> Outcome<Cli> {
         }
         if let Some(path) = config_file(verb_matches).filter(|_| !is_about_own_source(verb, verb_matches)) {
             let file = read(&path)?;
-            matches = help::parse(file.set_defaults(help::command(), verb));
+            let with_defaults = |parent: Command| file.set_defaults(parent, verb);
+            matches = help::parse(match verb {
+                "serve" => with_defaults(help::command()),
+                _ => help::command().mut_subcommand(SYSTEM, with_defaults),
+            });
         }
     }
-    if let Some(("restore", restore)) = matches.subcommand() {
+    if let Some(("restore", restore)) = verb_of(&matches) {
         refuse_folder_beside_database(restore)?;
     }
     if matches.subcommand_name() == Some("deploy") {
@@ -48,6 +53,11 @@ pub(crate) fn parse_command_line() -> Outcome<Cli> {
         matches = help::parse(help::command().mut_arg("config", |arg| arg.env(None::<&str>)));
     }
     Cli::from_arg_matches_mut(&mut matches).map_err(|error| Failure::usage(error.to_string()))
+}
+
+/// Returns the verb below `system`, or otherwise the first verb.
+fn verb_of(matches: &ArgMatches) -> Option<(&str, &ArgMatches)> {
+    matches.subcommand_matches(SYSTEM).unwrap_or(matches).subcommand()
 }
 
 fn is_typed(matches: &ArgMatches, id: &str) -> bool {

@@ -1,100 +1,142 @@
-//! Puts verbs below other verbs, so that the help stays short: `charter system backup` is `charter backup`.
+//! The verbs that stand below another verb, such as `backup` in `charter system backup`.
 
-use clap::{ArgMatches, Command};
+use crate::cmd;
+use clap::Subcommand;
 
-struct Group {
-    name: &'static str,
-    members: &'static [&'static str],
+#[derive(Debug, Subcommand)]
+pub(crate) enum Account {
+    /// Sign out
+    Logout,
+    /// Show who is signed in, and at which server
+    Whoami,
+    /// Change your password
+    Password(cmd::account::login::Password),
+    /// Request a link to replace a forgotten password
+    ForgotPassword(cmd::account::password_reset::Forgot),
+    /// Choose a new password with a reset link
+    ResetPassword(cmd::shared::links::LinkArgs),
+    /// Second factors: an authenticator app, recovery codes
+    #[command(subcommand)]
+    Factor(cmd::account::factor::Verb),
+    /// Prove who you are again, for a step that demands it
+    StepUp(cmd::account::login::StepUp),
+    /// API tokens, yours or those of a service
+    #[command(subcommand)]
+    Token(cmd::account::token::Verb),
+    /// Your sessions, and those of others
+    #[command(subcommand)]
+    Session(cmd::account::session::Verb),
+    /// The servers you use, with your sign-in at each
+    #[command(subcommand)]
+    Context(cmd::account::context::Verb),
 }
 
-const GROUPS: [Group; 7] = [
-    Group {
-        name: "account",
-        members: &[
-            "logout",
-            "whoami",
-            "password",
-            "forgot-password",
-            "reset-password",
-            "factor",
-            "step-up",
-            "token",
-            "session",
-            "context",
-        ],
-    },
-    Group {
-        name: "system",
-        members: &[
-            "config",
-            "servers",
-            "clock",
-            "projections",
-            "keys",
-            "backup",
-            "restore",
-            "accept-loss",
-            "migrate",
-            "recover-admin",
-            "doctor",
-            "verify",
-            "replay",
-            "agent",
-        ],
-    },
-    Group { name: "audit", members: &["sign-in", "decisions", "findings", "diff", "events", "log"] },
-    Group { name: "application", members: &["catalog", "permission", "module", "test"] },
-    Group { name: "user", members: &["invitation"] },
-    Group { name: "object", members: &["folder"] },
-    Group { name: "request", members: &["eligibility"] },
-];
-
-/// Copies each member into its group, and hides the member at the top.
-pub(crate) fn with_groups(program: Command) -> Command {
-    let only_group = |name| Command::new(name).subcommand_required(true).arg_required_else_help(true);
-    let mut program = program
-        .subcommand(only_group("account").about("Your password, factors and tokens"))
-        .subcommand(only_group("system").about("Backups, keys and repairs"))
-        // The filters of `audit` would otherwise be ignored before a member.
-        .mut_subcommand("audit", |audit| audit.args_conflicts_with_subcommands(true));
-    for Group { name, members } in GROUPS {
-        let copies: Vec<Command> =
-            members.iter().filter_map(|member| program.find_subcommand(member)).cloned().collect();
-        program = program.mut_subcommand(name, |group| group.subcommands(copies));
-    }
-    program.mut_subcommands(|verb| {
-        let is_member = GROUPS.iter().any(|group| group.members.contains(&verb.get_name()));
-        verb.hide(is_member)
-    })
+#[derive(Debug, Subcommand)]
+pub(crate) enum System {
+    /// Check or show the server's configuration
+    #[command(subcommand)]
+    Config(cmd::host::config::Verb),
+    /// List the running servers of this installation
+    Servers,
+    /// Show the server's clock, or confirm that it is right
+    Clock(cmd::host::clock::Args),
+    /// Show or rebuild the tables for the history and SQL
+    #[command(subcommand)]
+    Projections(cmd::host::projections::Verb),
+    /// List or replace the keys of the installation
+    #[command(subcommand)]
+    Keys(cmd::host::keys::Verb),
+    /// Take, verify or list backups
+    Backup(cmd::host::backup::Args),
+    /// Restore a backup and its later events into an empty store
+    Restore(Box<cmd::offline::restore::Args>),
+    /// Show lost events, or agree to continue without them
+    AcceptLoss(cmd::offline::accept_loss::Args),
+    /// Update the schema of a store
+    Migrate(cmd::offline::migrate::Args),
+    /// Make a user an administrator again, on the server's host
+    RecoverAdmin(cmd::offline::recover::Args),
+    /// Examine a store and its stream, without changing them
+    Doctor(cmd::offline::doctor::Args),
+    /// Verify every hash of a log
+    Verify(cmd::offline::verify::Args),
+    /// Verify, export, import or query a whole log
+    #[command(subcommand)]
+    Replay(cmd::offline::replay::Verb),
+    /// Enroll, list and revoke the agents of nodes
+    #[command(subcommand)]
+    Agent(cmd::manage::agent::Verb),
 }
 
-/// Returns the arguments as if the member had been typed without its group. Each level has the global options.
-pub(crate) fn without_group(matches: ArgMatches) -> ArgMatches {
-    let Some((name, below)) = matches.subcommand() else { return matches };
-    let member = below.subcommand_name().unwrap_or_default();
-    let is_grouped = GROUPS.iter().any(|group| group.name == name && group.members.contains(&member));
-    if is_grouped { below.clone() } else { matches }
+// The filters of the history would be ignored before a verb, so they conflict with it.
+#[derive(Debug, clap::Args)]
+#[command(args_conflicts_with_subcommands = true)]
+pub(crate) struct AuditArgs {
+    #[command(flatten)]
+    pub(crate) filters: cmd::history::audit::Args,
+    #[command(subcommand)]
+    pub(crate) verb: Option<Audit>,
 }
 
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::cli::Cli;
-    use clap::{CommandFactory, FromArgMatches};
+#[derive(Debug, Subcommand)]
+pub(crate) enum Audit {
+    /// Show who signed in, and who tried
+    #[command(subcommand)]
+    SignIn(cmd::history::sign_ins::Verb),
+    /// Show recorded access checks, and explain their answers
+    Decisions(Box<cmd::history::decisions::Args>),
+    /// Find access that is probably not needed, and remove it
+    Findings(cmd::history::findings::Args),
+    /// Show who gained or lost which permission between two versions
+    Diff(cmd::history::diff::Args),
+    /// Print the events of the log
+    #[command(subcommand)]
+    Events(cmd::history::events::Verb),
+    /// Print the log's head, signed checkpoints and proofs
+    #[command(subcommand)]
+    Log(cmd::log::Verb),
+}
 
-    #[test]
-    fn member_means_the_same_with_and_without_its_group() {
-        let program = with_groups(Cli::command());
-        for Group { name, members } in GROUPS {
-            let group = program.find_subcommand(name).unwrap();
-            assert!(members.iter().all(|member| group.find_subcommand(member).is_some()), "{name}");
-        }
-        let parsed = |line: &str| {
-            let matches = program.clone().try_get_matches_from(line.split(' ')).unwrap();
-            format!("{:?}", Cli::from_arg_matches(&without_group(matches)).unwrap())
-        };
-        assert_eq!(parsed("charter -q account token ls -o json"), parsed("charter -q token ls -o json"));
-        assert_eq!(parsed("charter audit log show"), parsed("charter log show"));
-        assert_eq!(parsed("charter application ls"), parsed("charter integration ls"));
-    }
+#[derive(Debug, Subcommand)]
+pub(crate) enum Application {
+    #[command(flatten)]
+    Own(cmd::manage::integration::Verb),
+    /// Register permissions and object types, or print them as code
+    #[command(subcommand)]
+    Catalog(cmd::manage::catalog::Verb),
+    /// List the permissions and object types in the catalog
+    #[command(subcommand)]
+    Permission(cmd::manage::permission::Verb),
+    /// Install, upgrade, uninstall and call modules
+    #[command(subcommand)]
+    Module(cmd::manage::module::Verb),
+    /// Test policies: check scenario files against the evaluator
+    Test(cmd::offline::test::Args),
+}
+
+#[derive(Debug, Subcommand)]
+pub(crate) enum User {
+    #[command(flatten)]
+    Own(cmd::manage::user::Verb),
+    /// Invitations: list, accept, resend or withdraw them
+    #[command(subcommand)]
+    Invitation(cmd::manage::invitation::Verb),
+}
+
+#[derive(Debug, Subcommand)]
+pub(crate) enum Object {
+    #[command(flatten)]
+    Own(cmd::manage::object::Verb),
+    /// Folders, which hold other objects
+    #[command(subcommand)]
+    Folder(cmd::manage::folder::Verb),
+}
+
+#[derive(Debug, Subcommand)]
+pub(crate) enum Request {
+    #[command(flatten)]
+    Own(cmd::manage::request::Verb),
+    /// Say who may ask for which role
+    #[command(subcommand)]
+    Eligibility(cmd::manage::eligibility::Verb),
 }

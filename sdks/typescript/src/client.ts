@@ -77,7 +77,7 @@ class Delegation {
 }
 
 /**
- * A client for an integration. Make one, and share it. With the types that `charter catalog types` prints as its
+ * A client for an integration. Make one, and share it. With the types that `charter application catalog types` prints as its
  * parameters, a mistyped key does not compile.
  */
 export class Charter<Permission extends string = string, Type extends string = string> {

@@ -47,7 +47,7 @@ async fn degraded(server: &Server) -> String {
 }
 
 fn failed_checks(installation: &Installation) -> Vec<String> {
-    let output = installation.run(&["doctor", "-o", "json"]).unwrap();
+    let output = installation.run(&["system", "doctor", "-o", "json"]).unwrap();
     let rows: Vec<Value> = serde_json::from_slice(&output.stdout).unwrap();
     let failed = rows.iter().filter(|row| row["result"] == "WRONG");
     failed.map(|row| row["check"].as_str().unwrap().to_owned()).collect()
@@ -115,7 +115,7 @@ async fn start_with_a_clock_that_is_ahead_erases_no_user_and_can_be_corrected() 
     let server = Server::start(&installation).await.unwrap();
     let operator = signed_in_ahead.with_url(&server.url);
     assert!(degraded(&server).await.contains("the log is ahead of the clock"));
-    assert_eq!(failed_checks(&installation), ["clock"]);
+    assert_eq!(failed_checks(&installation), ["system", "clock"]);
     post(&operator, "/grants", grant_until("core.module.read", began.plus_seconds(41 * DAY)), 503).await;
 
     let to_preview = json!({"method": "POST", "path": "/api/v1/clock/confirm"});

@@ -62,7 +62,7 @@ fn row<'a>(rows: &'a [Value], key: &str) -> &'a Value {
 #[test]
 #[ignore = "takes long: make test SUITE=slow"]
 fn empty_or_misspelled_key_in_file_prevents_start() {
-    let keys = list_options(ConfiguredInstallation::with_file("").command(&["config", "show"]));
+    let keys = list_options(ConfiguredInstallation::with_file("").command(&["system", "config", "show"]));
     assert!(keys.len() > 15);
     for key in keys.iter().map(|row| row["key"].as_str().unwrap()) {
         for text in [format!("\n{key} = \"\""), format!("\n{key}x = \"1\""), format!("\n{key} = null")] {
@@ -71,7 +71,7 @@ fn empty_or_misspelled_key_in_file_prevents_start() {
             let output = stderr(&refused);
             assert_eq!(refused.status.code(), Some(2), "{text}: {output}");
             assert!(output.contains("charter.toml:2: "), "{text}: {output}");
-            assert_eq!(configured.run(&["config", "check"]).status.code(), Some(2), "{text}");
+            assert_eq!(configured.run(&["system", "config", "check"]).status.code(), Some(2), "{text}");
         }
     }
 }
@@ -79,9 +79,9 @@ fn empty_or_misspelled_key_in_file_prevents_start() {
 #[test]
 fn empty_variable_is_refused_or_ignored() {
     let configured = ConfiguredInstallation::with_file("");
-    let without = list_options(configured.command(&["config", "show"]));
+    let without = list_options(configured.command(&["system", "config", "show"]));
     for key in without.iter().map(|row| row["key"].as_str().unwrap()) {
-        let mut command = configured.command(&["config", "show", "-o", "json"]);
+        let mut command = configured.command(&["system", "config", "show", "-o", "json"]);
         let output = command.env(format!("CHARTER_{}", key.to_uppercase()), "").output().unwrap();
         if output.status.success() {
             let rows: Vec<Value> = serde_json::from_slice(&output.stdout).unwrap();
@@ -115,7 +115,7 @@ fn variable_overrides_file_and_source_is_shown() {
     let text =
         format!("log = \"debug\"\nstale_decisions = 7\ndatabase_url = \"postgres://a:{SECRET}@b/c\"\n");
     let configured = ConfiguredInstallation::with_file(&text);
-    let mut command = configured.command(&["config", "show"]);
+    let mut command = configured.command(&["system", "config", "show"]);
     command.env("CHARTER_STALE_DECISIONS", "9");
     let rows = list_options(command);
     for (key, value, from) in [
@@ -127,7 +127,7 @@ fn variable_overrides_file_and_source_is_shown() {
         let row = row(&rows, key);
         assert_eq!((row["value"].as_str(), row["from"].as_str()), (Some(value), Some(from)));
     }
-    let checked = configured.run(&["config", "check"]);
+    let checked = configured.run(&["system", "config", "check"]);
     assert!(checked.status.success(), "{}", stderr(&checked));
     assert!(!stderr(&checked).contains(SECRET));
 }
@@ -143,7 +143,7 @@ fn invalid_or_conflicting_option_is_reported_with_its_line() {
         ("database_url = \"mysql://a:hunter2@b/c\"\n", 1, "postgres"),
         ("nats_url = \"http://a:hunter2@b/c\"\n", 1, "nats"),
     ] {
-        let checked = ConfiguredInstallation::with_file(text).run(&["config", "check"]);
+        let checked = ConfiguredInstallation::with_file(text).run(&["system", "config", "check"]);
         let stderr = stderr(&checked);
         assert_eq!(checked.status.code(), Some(2), "{text}: {stderr}");
         let position = format!("charter.toml:{line}: ");
@@ -158,7 +158,7 @@ fn file_with_secret_readable_by_others_prevents_start() {
     let configured =
         ConfiguredInstallation::with_file(&format!("database_url = \"postgres://a:{SECRET}@b/c\"\n"));
     std::fs::set_permissions(&configured.file, std::fs::Permissions::from_mode(0o644)).unwrap();
-    for verb in [&["serve"][..], &["config", "check"], &["config", "show"]] {
+    for verb in [&["serve"][..], &["system", "config", "check"], &["system", "config", "show"]] {
         let refused = configured.run(verb);
         let output = stderr(&refused);
         assert_eq!(refused.status.code(), Some(2), "{output}");

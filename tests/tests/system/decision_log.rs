@@ -59,7 +59,7 @@ async fn stop_loses_nothing_and_other_breaks_are_gaps(installation: Installation
     // On PostgreSQL, the killed server counts as running until its lease ends.
     let has_both = async || gaps(&decisions(&admin).await) == ["not_stored", "not_recording"];
     eventually("both gaps are named", 60, has_both).await.unwrap();
-    assert!(charter(&installation, &admin, "decisions -q").stderr.contains("a server did not record"));
+    assert!(charter(&installation, &admin, "audit decisions -q").stderr.contains("a server did not record"));
     server.stop().unwrap();
 }
 
@@ -166,17 +166,19 @@ async fn command_line_lists_explains_exports_previews_and_fixes() {
     let preview = run("user suspend robot --preview").stdout;
     assert!(preview.contains("2 by 1 user would now be refused.\n  robot: core.user.read"), "{preview}");
     run("user suspend robot");
-    let findings = run("findings --kind suspended_user -o name");
+    let findings = run("audit findings --kind suspended_user -o name");
     assert_eq!(findings.stdout, format!("suspended_user:{grant}\n"));
     assert!(findings.stderr.starts_with("Unused access was not looked for"), "{}", findings.stderr);
-    run(&format!("findings fix suspended_user:{grant} --preview"));
-    assert!(run(&format!("findings fix suspended_user:{grant} --yes")).stderr.contains("grant.revoked"));
-    assert_eq!(run("findings --kind suspended_user -o name").stdout, "");
+    run(&format!("audit findings fix suspended_user:{grant} --preview"));
+    assert!(
+        run(&format!("audit findings fix suspended_user:{grant} --yes")).stderr.contains("grant.revoked")
+    );
+    assert_eq!(run("audit findings --kind suspended_user -o name").stdout, "");
 
-    let id = run("decisions ls --user robot --from 1h -o name").stdout.trim().to_owned();
-    let why = run(&format!("decisions why {id}")).stdout;
+    let id = run("audit decisions ls --user robot --from 1h -o name").stdout.trim().to_owned();
+    let why = run(&format!("audit decisions why {id}")).stdout;
     assert!(why.contains("yes, allowed by 1 grant to the user") && why.contains(&grant), "{why}");
-    let event: Value = serde_json::from_str(&run("decisions export").stdout).unwrap();
+    let event: Value = serde_json::from_str(&run("audit decisions export").stdout).unwrap();
     let members = ["/class_uid", "/count", "/metadata/uid", "/api/operation"].map(|at| event.pointer(at));
     assert_eq!(json!(members), json!([6003, 2, format!("{id}:2"), KEY]));
     assert_eq!(charter_testkit::ocsf::faults(&event), [""; 0]);

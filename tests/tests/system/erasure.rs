@@ -319,7 +319,7 @@ async fn check_erasure(kind: DatabaseKind) {
 /// so the table of keys is rewritten before the search for the key.
 fn check_files(environment: &Environment, key: &[u8; 32]) {
     let export = environment.folder.path().join("export.ndjson").display().to_string();
-    environment.installation.run_ok(&["replay", "export", "--out", &export]).unwrap();
+    environment.installation.run_ok(&["system", "replay", "export", "--out", &export]).unwrap();
     let mut paths = environment.paths();
     if environment.postgres.is_some() {
         let database = environment.installation.database().unwrap();
@@ -346,7 +346,8 @@ async fn check_restored_backup(environment: &Environment, id: &str) {
         files.into_iter().find(|path| path.extension().is_some_and(|ending| ending == "backup")).unwrap();
     let other = Installation::new(DatabaseKind::Sqlite).unwrap().with_env("CHARTER_PASSWORD", PASSWORD);
     let keys = environment.key_file();
-    let restore = ["restore", file.to_str().unwrap(), "--keys", keys.to_str().unwrap(), "--keep-passwords"];
+    let restore =
+        ["system", "restore", file.to_str().unwrap(), "--keys", keys.to_str().unwrap(), "--keep-passwords"];
     let done = other.run(&restore).unwrap();
     let output = String::from_utf8(done.stderr).unwrap();
     assert!(

@@ -141,10 +141,10 @@ async fn failover_that_loses_events_is_named_and_a_restart_recovers() {
     server.wait_for_readiness(false, 30).await.unwrap();
     server.wait_for_output("failover to an asynchronous standby").await.unwrap();
     server.stop().unwrap();
-    let shown = installation.run(&["accept-loss", "-o", "json"]).unwrap();
+    let shown = installation.run(&["system", "accept-loss", "-o", "json"]).unwrap();
     let shown: serde_json::Value = serde_json::from_slice(&shown.stdout).unwrap();
     let events = ["first", "last"].map(|end| shown.get(end).unwrap().to_string()).join("-");
-    installation.run_ok(&["accept-loss", &events]).unwrap();
+    installation.run_ok(&["system", "accept-loss", &events]).unwrap();
     let server = Server::start(&installation).await.unwrap();
     let admin = server.sign_in("ada", charter_tests::PASSWORD).await.unwrap();
     assert_eq!(admin.post("/api/v1/groups", &group).await.unwrap().status, 201);

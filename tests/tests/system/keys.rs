@@ -77,7 +77,7 @@ struct Backup {
 }
 
 fn take_backup(installation: &Installation, admin: &Caller) -> Backup {
-    let taken: Value = serde_json::from_str(&cli(installation, admin, "backup -o json")).unwrap();
+    let taken: Value = serde_json::from_str(&cli(installation, admin, "system backup -o json")).unwrap();
     let path = |member: &str| taken["result"][member].as_str().unwrap().to_owned();
     Backup { file: path("file"), keys_file: path("keys_file") }
 }
@@ -130,17 +130,17 @@ async fn keys_are_replaced_under_running_servers_and_nodes(installation: Install
     let folder = tempfile::tempdir().unwrap();
     let [old, new] = ["old", "new"].map(|name| folder.path().join(name));
     let node = Node::new();
-    assert!(node.enrolls(&cli(installation, &admin, "agent enroll eu-1 -q"), address));
+    assert!(node.enrolls(&cli(installation, &admin, "system agent enroll eu-1 -q"), address));
     let _running = node.run(address);
     until_connected(&admin, "eu-1").await;
     let old_authority = node.authority();
-    let old_token = cli(installation, &admin, "agent enroll eu-2 -q");
+    let old_token = cli(installation, &admin, "system agent enroll eu-2 -q");
     let old_key = verifier_key(&admin).await;
     save_checkpoint(&admin, &old).await;
     let page = get(&admin, "roles?limit=1").await;
     let next_page = format!("/api/v1/roles?limit=1&cursor={}", page["next"].as_str().unwrap());
 
-    cli(installation, &admin, "keys rotate --all");
+    cli(installation, &admin, "system keys rotate --all");
 
     let has_changed = async || node.authority() != old_authority;
     eventually("the node trusts the new authority", WAIT_SECONDS_MAX, has_changed).await.unwrap();
@@ -154,7 +154,7 @@ async fn keys_are_replaced_under_running_servers_and_nodes(installation: Install
     at_other.get(&next_page).await.unwrap().expect(200).unwrap();
     let new_key = verifier_key(&at_other).await;
     save_checkpoint(&at_other, &new).await;
-    let verify = ["replay", "verify", "--checkpoint"];
+    let verify = ["system", "replay", "verify", "--checkpoint"];
     installation.run_ok(&[&verify[..], &[text(&new), "--key", &new_key]].concat()).unwrap();
     assert_refused(installation, &[&verify[..], &[text(&new), "--key", &old_key]].concat(), "not signed");
     assert_refused(installation, &[&verify[..], &[text(&old), "--key", &new_key]].concat(), "not signed");
@@ -165,7 +165,7 @@ async fn keys_are_replaced_under_running_servers_and_nodes(installation: Install
         assert!(verified.status.success() && printed(&verified).contains("Not current: 1 "), "{verified:?}");
     }
 
-    cli(installation, &admin, "keys rotate agent_authority clients --no-overlap --yes");
+    cli(installation, &admin, "system keys rotate agent_authority clients --no-overlap --yes");
 
     let is_refused = async || at_other.get(&next_page).await.unwrap().code() == "invalid_cursor";
     eventually("the cursor has ended", WAIT_SECONDS_MAX, is_refused).await.unwrap();
@@ -195,11 +195,13 @@ async fn check_copy_is_not_trusted(
     new_key: &str,
 ) {
     let copy = Installation::new(DatabaseKind::Sqlite).unwrap().with_agents(1).unwrap();
-    copy.run_ok(&["restore", &backup.file, "--keys", &backup.keys_file, "--keep-passwords"]).unwrap();
-    let proof =
-        copy.secret_file("proof", &copy.run_ok(&["replay", "prove", "--offset", "1"]).unwrap()).unwrap();
-    copy.run_ok(&["replay", "check-proof", text(&proof), "--key", old_key]).unwrap();
-    assert_refused(&copy, &["replay", "check-proof", text(&proof), "--key", new_key], "not signed");
+    copy.run_ok(&["system", "restore", &backup.file, "--keys", &backup.keys_file, "--keep-passwords"])
+        .unwrap();
+    let proof = copy
+        .secret_file("proof", &copy.run_ok(&["system", "replay", "prove", "--offset", "1"]).unwrap())
+        .unwrap();
+    copy.run_ok(&["system", "replay", "check-proof", text(&proof), "--key", old_key]).unwrap();
+    assert_refused(&copy, &["system", "replay", "check-proof", text(&proof), "--key", new_key], "not signed");
     let server = Server::start(&copy).await.unwrap();
     let address = &copy.agent_addresses()[0];
     connect(address, &Token::parse(old_token.as_bytes()).unwrap().authority, None).await.unwrap();
@@ -220,13 +222,13 @@ async fn nothing_of_a_leaked_backup_works_after_the_procedure(installation: Inst
     post(&bob, "keys/rotate", json!({"keys": ["clients"]}), 403).await;
     let recovery_codes = add_codes(&bob).await;
     let node = Node::new();
-    assert!(node.enrolls(&cli(&installation, &admin, "agent enroll eu-1 -q"), address));
+    assert!(node.enrolls(&cli(&installation, &admin, "system agent enroll eu-1 -q"), address));
     // The backup holds a key that was made later, and one that still overlaps with it.
-    cli(&installation, &admin, "keys rotate --all");
-    let unused_token = cli(&installation, &admin, "agent enroll eu-2 -q");
+    cli(&installation, &admin, "system keys rotate --all");
+    let unused_token = cli(&installation, &admin, "system agent enroll eu-2 -q");
     let old_key = verifier_key(&admin).await;
     let backup = take_backup(&installation, &admin);
-    let procedure = ["recover-admin", "--username", ADMIN, "--after-leak", "--yes"];
+    let procedure = ["system", "recover-admin", "--username", ADMIN, "--after-leak", "--yes"];
     assert_refused(&installation, &procedure, "stop");
     server.stop().unwrap();
 
@@ -243,7 +245,7 @@ async fn nothing_of_a_leaked_backup_works_after_the_procedure(installation: Inst
         get(&admin, &format!("users/{}/factors", user["id"].as_str().unwrap())).await["items"],
         json!([])
     );
-    let new_token = cli(&installation, &admin, "agent enroll eu-1 -q");
+    let new_token = cli(&installation, &admin, "system agent enroll eu-1 -q");
     assert!(connect(address, &node.authority(), None).await.is_err());
     assert!(node.enrolls(&new_token, address));
     let _running = node.run(address);
@@ -274,20 +276,32 @@ async fn wrapped_keys_need_their_wrapping_key_to_serve_or_restore() {
 
     let second = Installation::new(DatabaseKind::Sqlite).unwrap().with_env("CHARTER_PASSWORD", NEW_PASSWORD);
     let reason = "wrapped by a key that was not given";
-    assert_refused(&second, &["restore", &backup.file], reason);
-    assert_refused(&second, &["restore", &backup.file, "--wrapping-key-file", text(&wrong)], reason);
+    assert_refused(&second, &["system", "restore", &backup.file], reason);
+    assert_refused(
+        &second,
+        &["system", "restore", &backup.file, "--wrapping-key-file", text(&wrong)],
+        reason,
+    );
     second
-        .run_ok(&["restore", &backup.file, "--keys", &backup.keys_file, "--wrapping-key-file", text(&right)])
+        .run_ok(&[
+            "system",
+            "restore",
+            &backup.file,
+            "--keys",
+            &backup.keys_file,
+            "--wrapping-key-file",
+            text(&right),
+        ])
         .unwrap();
     let refusal = Server::start(&second).await.err().unwrap().to_string();
     assert!(refusal.contains("exited"), "{refusal}");
-    let prove = ["replay", "prove", "--offset", "1"];
+    let prove = ["system", "replay", "prove", "--offset", "1"];
     assert_refused(&second, &prove, reason);
     let proof = second.run_ok(&[&prove[..], &["--wrapping-key-file", text(&right)]].concat()).unwrap();
     let proof = second.secret_file("proof", &proof).unwrap();
-    second.run_ok(&["replay", "check-proof", text(&proof), "--key", &key]).unwrap();
+    second.run_ok(&["system", "replay", "check-proof", text(&proof), "--key", &key]).unwrap();
 
-    second.run_ok(&["recover-admin", "--username", ADMIN, "--after-leak", "--yes"]).unwrap();
+    second.run_ok(&["system", "recover-admin", "--username", ADMIN, "--after-leak", "--yes"]).unwrap();
     Server::start(&second).await.unwrap().stop().unwrap();
 }
 

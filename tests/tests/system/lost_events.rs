@@ -47,7 +47,7 @@ async fn wait_for_reason(server: &Server, code: &str) {
 }
 
 fn head_of(installation: &Installation) -> u64 {
-    let verified = installation.run_ok(&["verify", "-o", "json"]).unwrap();
+    let verified = installation.run_ok(&["system", "verify", "-o", "json"]).unwrap();
     serde_json::from_str::<Value>(&verified).unwrap()["head"].as_u64().unwrap()
 }
 
@@ -60,8 +60,8 @@ fn assert_fails(ran: &Output, code: i32, text: &str) {
 /// Returns what `accept-loss` shows in the data folder of a server.
 fn shown_loss(installation: &Installation, server: usize) -> Value {
     let mut command = installation.command_for_server(server).unwrap();
-    let ran = command.args(["accept-loss", "-o", "json"]).output().unwrap();
-    assert_fails(&ran, 3, "charter accept-loss ");
+    let ran = command.args(["system", "accept-loss", "-o", "json"]).output().unwrap();
+    assert_fails(&ran, 3, "charter system accept-loss ");
     serde_json::from_slice(&ran.stdout).unwrap()
 }
 
@@ -138,7 +138,7 @@ async fn lose_end(installation: &Installation, nats: &Nats) -> Lost {
     let stream = Stream::connect(&nats.url(), Log::read(&admin, 0).await.unwrap().id).await.unwrap();
     stream.wait_for_sequence(last, WAIT_SECONDS_MAX).await.unwrap();
     server.stop().unwrap();
-    installation.run_ok(&["accept-loss"]).unwrap();
+    installation.run_ok(&["system", "accept-loss"]).unwrap();
     lose_events(installation);
     Lost { admin, stream, first, last }
 }
@@ -156,8 +156,8 @@ async fn log_that_lost_its_end_waits_for_the_operator(installation: Installation
     evidence.push("the stream".to_owned());
     evidence.extend((!is_sqlite).then(|| "the tables".to_owned()));
     assert_eq!(shown_loss(&installation, 0)["evidence"], json!(evidence));
-    assert_fails(&installation.run(&["doctor", "--no-fold"]).unwrap(), 1, &events);
-    assert_fails(&installation.run(&["recover-admin", "--username", ADMIN]).unwrap(), 5, &events);
+    assert_fails(&installation.run(&["system", "doctor", "--no-fold"]).unwrap(), 1, &events);
+    assert_fails(&installation.run(&["system", "recover-admin", "--username", ADMIN]).unwrap(), 5, &events);
 
     let server = Server::start_unready(&installation).await.unwrap();
 
@@ -170,11 +170,12 @@ async fn log_that_lost_its_end_waits_for_the_operator(installation: Installation
     server.wait_for_output(&events).await.unwrap();
     stream.delete().await.unwrap();
     let fewer = format!("{last}-{last}");
-    assert_fails(&installation.run(&["accept-loss", &fewer]).unwrap(), 5, "nothing was accepted");
+    assert_fails(&installation.run(&["system", "accept-loss", &fewer]).unwrap(), 5, "nothing was accepted");
     assert_eq!(head_of(&installation), first - 1);
 
     let range = format!("{first}-{last}");
-    let accepted = installation.run_ok(&["accept-loss", &range, "--reason", "drill", "-o", "json"]).unwrap();
+    let accepted =
+        installation.run_ok(&["system", "accept-loss", &range, "--reason", "drill", "-o", "json"]).unwrap();
 
     server.wait_for_readiness(true, WAIT_SECONDS_MAX).await.unwrap();
     let accepted: Value = serde_json::from_str(&accepted).unwrap();
@@ -189,7 +190,7 @@ async fn log_that_lost_its_end_waits_for_the_operator(installation: Installation
     let found = admin.get("/api/v1/groups?q=lost").await.unwrap().expect(200).unwrap();
     assert_eq!(found.body["items"].as_array().unwrap().len(), 1, "{found:?}");
     server.stop().unwrap();
-    installation.run_ok(&["doctor", "--no-fold"]).unwrap();
+    installation.run_ok(&["system", "doctor", "--no-fold"]).unwrap();
     // Another server has seen the same events, whose offsets are now those of others.
     if !is_sqlite {
         let other = installation.data_folder(1);
@@ -226,7 +227,7 @@ async fn stream_that_was_unreachable_at_the_start_stops_the_server_later() {
     wait_for_reason(&server, "events_lost").await;
     server.stop().unwrap();
     let installation = without_nats.with_nats(nats.url());
-    installation.run_ok(&["accept-loss", &format!("{first}-{last}")]).unwrap();
+    installation.run_ok(&["system", "accept-loss", &format!("{first}-{last}")]).unwrap();
     let server = Server::start_unready(&installation).await.unwrap();
     wait_for_reason(&server, "stream_forked").await;
     create_group(&admin.with_url(&server.url), "after").await;
@@ -236,7 +237,7 @@ async fn stream_that_was_unreachable_at_the_start_stops_the_server_later() {
 /// Creates a data folder with a backup, and events after it. Returns the backup's file.
 async fn back_up(installation: &Installation) -> String {
     Server::start(installation).await.unwrap().stop().unwrap();
-    let file = installation.run_ok(&["backup", "--offline", "-o", "name"]).unwrap();
+    let file = installation.run_ok(&["system", "backup", "--offline", "-o", "name"]).unwrap();
     let server = Server::start(installation).await.unwrap();
     wait_until_followed(&server.set_up().await.unwrap()).await;
     server.stop().unwrap();
@@ -252,7 +253,7 @@ async fn no_new_log_is_created_beside_the_files_of_another() {
     remove_starting_with(&data, "charter.db");
     // An earlier build wrote no such file.
     remove_starting_with(&data, "head.json");
-    assert_fails(&installation.run(&["doctor"]).unwrap(), 1, &events);
+    assert_fails(&installation.run(&["system", "doctor"]).unwrap(), 1, &events);
     fs::write(data.join("charter.db"), "").unwrap();
 
     let server = Server::start_unready(&installation).await.unwrap();
@@ -263,7 +264,7 @@ async fn no_new_log_is_created_beside_the_files_of_another() {
     server.stop().unwrap();
     assert_eq!(fs::metadata(data.join("charter.db")).unwrap().len(), 0);
     // A restore is an agreement, and keeps the evidence too.
-    let restored = installation.run(&["restore", &backup]).unwrap();
+    let restored = installation.run(&["system", "restore", &backup]).unwrap();
     assert_fails(&restored, 0, "With this restore, events ");
     assert!(files_in(&data.join("lost")).iter().any(|kept| kept.join("tables.db").is_file()));
     Server::start(&installation).await.unwrap().stop().unwrap();
@@ -271,7 +272,7 @@ async fn no_new_log_is_created_beside_the_files_of_another() {
     let other = Installation::new(DatabaseKind::Sqlite).unwrap();
     Server::start(&other).await.unwrap().stop().unwrap();
     remove_starting_with(&other.data_folder(0), "charter.db");
-    assert_fails(&other.run(&["restore", &backup]).unwrap(), 5, "events 1 to ");
+    assert_fails(&other.run(&["system", "restore", &backup]).unwrap(), 5, "events 1 to ");
 }
 
 /// Leaves what a process leaves that is killed while it creates a store: after a number of migrations, or before the
@@ -302,10 +303,10 @@ fn interrupt_creation(data: &Path, migrations: usize) {
 async fn store_whose_creation_was_interrupted_is_empty() {
     let source = Installation::new(DatabaseKind::Sqlite).unwrap();
     Server::start(&source).await.unwrap().stop().unwrap();
-    let backup = source.run_ok(&["backup", "--offline", "-o", "name"]).unwrap();
+    let backup = source.run_ok(&["system", "backup", "--offline", "-o", "name"]).unwrap();
     let export = source.data_folder(0).join("log.jsonl");
     let export = export.to_str().unwrap();
-    source.run_ok(&["replay", "export", "--out", export]).unwrap();
+    source.run_ok(&["system", "replay", "export", "--out", export]).unwrap();
     let interrupted = async |migrations| {
         let installation = Installation::new(DatabaseKind::Sqlite).unwrap();
         interrupt_creation(&installation.data_folder(0), migrations);
@@ -313,9 +314,9 @@ async fn store_whose_creation_was_interrupted_is_empty() {
     };
 
     for migrations in [0, 1, 4] {
-        interrupted(migrations).await.run_ok(&["restore", backup.trim()]).unwrap();
+        interrupted(migrations).await.run_ok(&["system", "restore", backup.trim()]).unwrap();
     }
-    interrupted(0).await.run_ok(&["replay", "import", export]).unwrap();
+    interrupted(0).await.run_ok(&["system", "replay", "import", export]).unwrap();
     let installation = interrupted(0).await;
     let server = Server::start(&installation).await.unwrap();
     assert!(server.setup_code.is_some());

@@ -330,7 +330,7 @@ async fn command_line_signs_in_with_device_code() {
     });
     let (status, output) = status.await.unwrap();
     assert!(status.success(), "{output:?}");
-    let whoami = installation.run_ok(&["whoami", "--server", &server.url, "-o", "json"]).unwrap();
+    let whoami = installation.run_ok(&["account", "whoami", "--server", &server.url, "-o", "json"]).unwrap();
     assert!(whoami.contains("\"grace\""), "{whoami}");
     let context =
         std::fs::read_to_string(installation.data_folder(0).join("config/charter/contexts.toml")).unwrap();
@@ -338,8 +338,8 @@ async fn command_line_signs_in_with_device_code() {
         context.contains("chs_") && !context.contains("device"),
         "no credential of the provider is stored here"
     );
-    installation.run_ok(&["logout"]).unwrap();
-    assert!(!installation.run(&["whoami"]).unwrap().status.success());
+    installation.run_ok(&["account", "logout"]).unwrap();
+    assert!(!installation.run(&["account", "whoami"]).unwrap().status.success());
     assert!(binary().is_ok());
     server.stop().unwrap();
 }

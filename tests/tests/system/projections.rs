@@ -279,22 +279,30 @@ async fn command_line_lists_and_rebuilds_projections() {
         assert!(output.status.success(), "{output:?}");
         serde_json::from_slice(&output.stdout).unwrap()
     };
-    let listed = json(&charter(&["projections", "ls"]));
+    let listed = json(&charter(&["system", "projections", "ls"]));
     assert_eq!(listed.as_array().unwrap().len(), PROJECTIONS.len());
-    let rebuilt = json(&charter(&["projections", "rebuild", "directory"]));
+    let rebuilt = json(&charter(&["system", "projections", "rebuild", "directory"]));
     assert_eq!((&rebuilt["state"], &rebuilt["target"]), (&json!("done"), &json!("directory/2")));
-    let held = json(&charter(&["projections", "rebuild", "directory", "--hold"]));
+    let held = json(&charter(&["system", "projections", "rebuild", "directory", "--hold"]));
     assert_eq!(held["kind"], "projection.build");
-    assert_eq!(json(&charter(&["projections", "switch", "directory"]))["state"], "done");
-    assert_eq!(json(&charter(&["projections", "rollback", "directory"]))["target"], "directory/2");
-    assert_eq!(json(&charter(&["projections", "operations"]))[0]["kind"], "projection.rollback");
+    assert_eq!(json(&charter(&["system", "projections", "switch", "directory"]))["state"], "done");
+    assert_eq!(json(&charter(&["system", "projections", "rollback", "directory"]))["target"], "directory/2");
+    assert_eq!(json(&charter(&["system", "projections", "operations"]))[0]["kind"], "projection.rollback");
     for (arguments, code, expected) in [
-        (&["projections", "rebuild", "nothing"][..], 1, "not_found"),
-        (&["projections", "cancel", "directory"], 5, "`directory` has no running operation"),
-        (&["projections", "resume", "directory"], 5, "not_resumable"),
-        (&["projections", "skip", "directory", "1", "--yes"], 2, "--reason"),
-        (&["projections", "skip", "directory", "1", "--yes", "--reason", "why"], 5, "not_stopped_there"),
-        (&["projections", "skip", "directory", "999999", "--yes", "--reason", "why"], 1, "unknown_offset"),
+        (&["system", "projections", "rebuild", "nothing"][..], 1, "not_found"),
+        (&["system", "projections", "cancel", "directory"], 5, "`directory` has no running operation"),
+        (&["system", "projections", "resume", "directory"], 5, "not_resumable"),
+        (&["system", "projections", "skip", "directory", "1", "--yes"], 2, "--reason"),
+        (
+            &["system", "projections", "skip", "directory", "1", "--yes", "--reason", "why"],
+            5,
+            "not_stopped_there",
+        ),
+        (
+            &["system", "projections", "skip", "directory", "999999", "--yes", "--reason", "why"],
+            1,
+            "unknown_offset",
+        ),
     ] {
         let output = charter(arguments);
         let stderr = String::from_utf8_lossy(&output.stderr).into_owned();

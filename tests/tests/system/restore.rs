@@ -78,11 +78,21 @@ async fn restored_log_is_reported_as_fork_of_the_stream(first: Installation) {
     let second = installation_with_backups(kind, backups.path(), &nats.url());
     let keys = find_key_file(backups.path());
     second
-        .run_ok(&["restore", text(&file), "--keys", text(&keys), "--reason", "drill", "--trust-head", "none"])
+        .run_ok(&[
+            "system",
+            "restore",
+            text(&file),
+            "--keys",
+            text(&keys),
+            "--reason",
+            "drill",
+            "--trust-head",
+            "none",
+        ])
         .unwrap();
     second.verify().unwrap();
-    second.run_ok(&["recover-admin", "--username", ADMIN]).unwrap();
-    let again = second.run(&["restore", text(&file)]).unwrap();
+    second.run_ok(&["system", "recover-admin", "--username", ADMIN]).unwrap();
+    let again = second.run(&["system", "restore", text(&file)]).unwrap();
     assert_eq!(again.status.code(), Some(5), "{again:?}");
     let server = Server::start_unready(&second).await.unwrap();
 
@@ -151,7 +161,8 @@ async fn backup_under_load_contains_the_log_up_to_its_head(installation: Install
     let log = Log::read(&admin, 0).await.unwrap();
     server.stop().unwrap();
     for file in &files {
-        let verified = installation.run_ok(&["backup", "verify", text(file), "-o", "json"]).unwrap();
+        let verified =
+            installation.run_ok(&["system", "backup", "verify", text(file), "-o", "json"]).unwrap();
         let verified: serde_json::Value = serde_json::from_str(&verified).unwrap();
         let head = usize::try_from(verified["head"].as_u64().unwrap()).unwrap();
         let (last, _) = log.events.get(head - 1).unwrap();
@@ -190,9 +201,11 @@ fn restore_log_only(installation: &Installation, saved: &Path) {
             }
             std::fs::copy(saved, data.join("charter.db")).unwrap();
             assert!(data.join("tables.db").exists());
-            let shown = installation.run(&["accept-loss", "-o", "json"]).unwrap();
+            let shown = installation.run(&["system", "accept-loss", "-o", "json"]).unwrap();
             let shown: serde_json::Value = serde_json::from_slice(&shown.stdout).unwrap();
-            installation.run_ok(&["accept-loss", &format!("{}-{}", shown["first"], shown["last"])]).unwrap();
+            installation
+                .run_ok(&["system", "accept-loss", &format!("{}-{}", shown["first"], shown["last"])])
+                .unwrap();
         }
         DatabaseKind::Postgres => {
             // The second server has seen the same events, and the restore does not run in its data folder.
@@ -200,14 +213,15 @@ fn restore_log_only(installation: &Installation, saved: &Path) {
             std::fs::create_dir(&second).unwrap();
             std::fs::copy(installation.data_folder(0).join("head.json"), second.join("head.json")).unwrap();
             installation.database().unwrap().sql("DROP SCHEMA log CASCADE").unwrap();
-            installation.run_ok(&["migrate"]).unwrap();
-            let restored = installation.run(&["restore", text(saved), "--reason", "drill"]).unwrap();
+            installation.run_ok(&["system", "migrate"]).unwrap();
+            let restored =
+                installation.run(&["system", "restore", text(saved), "--reason", "drill"]).unwrap();
             assert_eq!(
                 restored.status.code(),
                 Some(3),
                 "the data folder knows of later events: {restored:?}"
             );
-            installation.run_ok(&["recover-admin", "--username", ADMIN]).unwrap();
+            installation.run_ok(&["system", "recover-admin", "--username", ADMIN]).unwrap();
         }
     }
 }

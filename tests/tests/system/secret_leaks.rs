@@ -325,11 +325,11 @@ fn bytes_of(hex: &str) -> Vec<u8> {
 /// The output of commands that show the configuration and state of an installation.
 fn outputs_of_commands(installation: &Installation) -> Vec<(String, Vec<u8>)> {
     let verbs: [&[&str]; 6] = [
-        &["config", "show"],
-        &["config", "show", "-o", "json"],
-        &["config", "check"],
-        &["doctor"],
-        &["doctor", "-o", "json"],
+        &["system", "config", "show"],
+        &["system", "config", "show", "-o", "json"],
+        &["system", "config", "check"],
+        &["system", "doctor"],
+        &["system", "doctor", "-o", "json"],
         &["serve", "--help"],
     ];
     let outputs = verbs.iter().map(|verb| {
@@ -518,7 +518,7 @@ fn private_key_is_never_printed() {
             command.env("CHARTER_LOG", "trace").args(verb);
             command
         };
-        for verb in [&["config", "show"] as &[&str], &["config", "check"]] {
+        for verb in [&["system", "config", "show"] as &[&str], &["system", "config", "check"]] {
             let output = command(verb).output().unwrap();
             printed.extend([output.stdout, output.stderr].concat());
         }

@@ -46,7 +46,7 @@ fn charter(installation: &Installation, caller: &Caller, arguments: &[&str]) -> 
 }
 
 fn check_export(installation: &Installation, admin: &Caller, bob: &str) {
-    let printed = charter(installation, admin, &["sign-in", "export", "--from", "1h", "-q"]);
+    let printed = charter(installation, admin, &["audit", "sign-in", "export", "--from", "1h", "-q"]);
     let events: Vec<Value> = printed.lines().map(|line| serde_json::from_str(line).unwrap()).collect();
     let statuses: Vec<&Value> = events.iter().map(|event| &event["status_id"]).collect();
     assert_eq!(statuses, [2, 2, 1, 1]);
@@ -104,7 +104,7 @@ async fn sign_ins_are_listed_exported_and_erased(installation: Installation) {
     let page = get(&admin, SIGN_INS).await;
     assert!((30..=60).contains(&kept), "{kept}");
     assert_eq!([&page["dropped"], &page["kept_days"]], [70 - kept, 7]);
-    let printed = charter(&installation, &admin, &["sign-in", "ls", "--for", ADMIN, "--limit", "1"]);
+    let printed = charter(&installation, &admin, &["audit", "sign-in", "ls", "--for", ADMIN, "--limit", "1"]);
     assert!(printed.contains(&format!("too many: {} attempts", 70 - kept)), "{printed}");
     assert!(printed.contains("ada") && printed.contains("Only the first 1"), "{printed}");
 

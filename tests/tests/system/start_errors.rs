@@ -108,7 +108,7 @@ fn missing_database_is_named() {
 #[ignore = "needs PostgreSQL: make test SUITE=databases"]
 fn empty_database_requires_migration_by_its_owner() {
     let installation = Installation::unmigrated(Some(Database::fresh("empty").unwrap())).unwrap();
-    assert_start_fails(&installation, &["charter migrate", "CHARTER_MIGRATION_URL"]);
+    assert_start_fails(&installation, &["charter system migrate", "CHARTER_MIGRATION_URL"]);
 }
 
 #[test]
@@ -127,7 +127,7 @@ fn database_of_newer_build_is_refused() {
     let database = installation.database().unwrap();
     database.sql("UPDATE log.schema_version SET version = 9999").unwrap();
     assert_start_fails(&installation, &["9999", "newer"]);
-    assert_eq!(installation.run(&["migrate"]).unwrap().status.code(), Some(1));
+    assert_eq!(installation.run(&["system", "migrate"]).unwrap().status.code(), Some(1));
 }
 
 #[test]

@@ -1,4 +1,4 @@
-//! The log is tampered with directly in the database, and `charter replay verify` names the first bad offset. With a
+//! The log is tampered with directly in the database, and `charter system replay verify` names the first bad offset. With a
 //! checkpoint that was saved before, it also finds a change after which the log is consistent in itself.
 #![expect(clippy::unwrap_used, clippy::indexing_slicing, reason = "a test")]
 
@@ -113,7 +113,7 @@ impl<'a> Tampering<'a> {
 
 /// Runs `replay verify` on a damaged log, and returns its stderr.
 fn verify_error(installation: &Installation, arguments: &[&str]) -> String {
-    let ran = installation.run(&[&["replay", "verify"], arguments].concat()).unwrap();
+    let ran = installation.run(&[&["system", "replay", "verify"], arguments].concat()).unwrap();
     assert_eq!(ran.status.code(), Some(1), "{ran:?}");
     String::from_utf8(ran.stderr).unwrap()
 }
@@ -192,14 +192,14 @@ async fn changed_log_is_reported_at_first_bad_offset(installation: Installation)
         assert!(output.contains(&format!("damaged at offset {offset}:")), "{sql}: {output}");
         tampering.restore();
     }
-    installation.run_ok(&["replay", "verify"]).unwrap();
+    installation.run_ok(&["system", "replay", "verify"]).unwrap();
 }
 
 async fn truncated_log_is_found_with_saved_checkpoint(installation: Installation) {
     let SavedCheckpoint { head, checkpoint, key } = create_log(&installation).await;
     let checkpoint = checkpoint.to_str().unwrap();
     let tampering = Tampering::new(&installation);
-    let whole = ["replay", "verify", "-o", "json", "--checkpoint", checkpoint, "--key", &key];
+    let whole = ["system", "replay", "verify", "-o", "json", "--checkpoint", checkpoint, "--key", &key];
     let output: Value = serde_json::from_str(&installation.run_ok(&whole).unwrap()).unwrap();
     assert_eq!((&output["events"], &output["checkpoint_size"]), (&json!(head), &json!(head)));
     let cut = head - 3;
@@ -209,14 +209,15 @@ async fn truncated_log_is_found_with_saved_checkpoint(installation: Installation
          recorded_at = (SELECT recorded_at FROM {{e}} WHERE \"offset\" = {cut})"
     );
     tampering.change(&with_its_head);
-    installation.run_ok(&["replay", "verify"]).unwrap();
+    installation.run_ok(&["system", "replay", "verify"]).unwrap();
     let output = verify_error(&installation, &["--checkpoint", checkpoint, "--key", &key]);
     assert!(output.contains(&format!("the log is cut at offset {}", cut + 1)), "{output}");
     tampering.restore();
     // A checkpoint that was changed, or signed with another key, is not accepted.
     let other = "charter/00000000-0000-0000-0000-000000000000+".to_owned() + key.split_once('+').unwrap().1;
-    let output =
-        installation.run(&["replay", "verify", "--checkpoint", checkpoint, "--key", &other]).unwrap();
+    let output = installation
+        .run(&["system", "replay", "verify", "--checkpoint", checkpoint, "--key", &other])
+        .unwrap();
     assert_eq!(output.status.code(), Some(2), "{output:?}");
     let note = fs::read_to_string(checkpoint).unwrap();
     fs::write(checkpoint, note.replacen(&format!("\n{head}\n"), &format!("\n{}\n", head - 1), 1)).unwrap();
@@ -248,8 +249,9 @@ async fn server_with_changed_log_serves_no_proof(installation: Installation) {
     assert!(metrics.contains("\ncharter_ready{code=\"log_damaged\"} 0\n"), "{metrics}");
     server.kill().unwrap();
     // The proof that was downloaded before is still valid, without the log.
-    let output =
-        installation.run_ok(&["replay", "check-proof", path.to_str().unwrap(), "--key", &key]).unwrap();
+    let output = installation
+        .run_ok(&["system", "replay", "check-proof", path.to_str().unwrap(), "--key", &key])
+        .unwrap();
     assert!(output.contains(&format!("at offset {CHANGED} ")), "{output}");
 }
 
@@ -283,25 +285,33 @@ async fn checkpoint_is_valid_after_move_to_another_store(installation: Installat
     let secrets = data.join("moved.secrets");
     let log = log.to_str().unwrap();
     let secrets = secrets.to_str().unwrap();
-    installation.run_ok(&["replay", "export", "--out", log, "--secrets", secrets]).unwrap();
+    installation.run_ok(&["system", "replay", "export", "--out", log, "--secrets", secrets]).unwrap();
     let checkpoint = checkpoint.to_str().unwrap();
     installation
-        .run_ok(&["replay", "verify", "--file", log, "--checkpoint", checkpoint, "--key", &key])
+        .run_ok(&["system", "replay", "verify", "--file", log, "--checkpoint", checkpoint, "--key", &key])
         .unwrap();
     let other = Installation::new(match installation.kind() {
         DatabaseKind::Sqlite => DatabaseKind::Postgres,
         DatabaseKind::Postgres => DatabaseKind::Sqlite,
     })
     .unwrap();
-    other.run_ok(&["replay", "import", log, "--secrets", secrets]).unwrap();
-    other.run_ok(&["replay", "verify", "--checkpoint", checkpoint, "--key", &key]).unwrap();
-    let proof = other.run_ok(&["replay", "prove", "--offset", "9"]).unwrap();
+    other.run_ok(&["system", "replay", "import", log, "--secrets", secrets]).unwrap();
+    other.run_ok(&["system", "replay", "verify", "--checkpoint", checkpoint, "--key", &key]).unwrap();
+    let proof = other.run_ok(&["system", "replay", "prove", "--offset", "9"]).unwrap();
     let path = data.join("9.tlog-proof");
     fs::write(&path, proof).unwrap();
     let event = data.join("event.json");
     let line = |offset: usize| fs::read_to_string(log).unwrap().lines().nth(offset).unwrap().to_owned();
-    let check =
-        ["replay", "check-proof", path.to_str().unwrap(), "--key", &key, "--event", event.to_str().unwrap()];
+    let check = [
+        "system",
+        "replay",
+        "check-proof",
+        path.to_str().unwrap(),
+        "--key",
+        &key,
+        "--event",
+        event.to_str().unwrap(),
+    ];
     fs::write(&event, line(9)).unwrap();
     other.run_ok(&check).unwrap();
     fs::write(&event, line(10)).unwrap();

@@ -205,11 +205,11 @@ fn json_of(installation: &Installation, arguments: &[&str]) -> Value {
 
 /// Checks the log and the state that results from it. The snapshot of another build is ignored.
 fn check_log_and_state(installation: &Installation, fixture: &Fixture) {
-    let found = json_of(installation, &["replay", "verify", "-o", "json"]);
+    let found = json_of(installation, &["system", "replay", "verify", "-o", "json"]);
     let found = (&found["head"], &found["head_hash"], &found["state_digest"]);
     let expected = (json!(fixture.head), json!(fixture.head_hash), json!(fixture.state_digest));
     assert_eq!(found, (&expected.0, &expected.1, &expected.2));
-    let doctor = installation.run_ok(&["doctor"]).unwrap();
+    let doctor = installation.run_ok(&["system", "doctor"]).unwrap();
     // The snapshot of a recent build is used for as long as the code that folds events stays the same.
     let is_recent =
         [SQLITE_4, SQLITE_5, SQLITE_0_4, SQLITE_0_5, SQLITE_0_6].iter().any(|it| it.folder == fixture.folder);
@@ -226,7 +226,7 @@ fn check_idempotency_record(installation: &Installation) {
     let secrets = data.join("secrets.ndjson");
     let log = log.to_str().unwrap();
     let secrets = secrets.to_str().unwrap();
-    installation.run_ok(&["replay", "export", "--out", log, "--secrets", secrets]).unwrap();
+    installation.run_ok(&["system", "replay", "export", "--out", log, "--secrets", secrets]).unwrap();
     let rows = fs::read_to_string(secrets).unwrap();
     let records: Vec<_> = rows.lines().filter(|line| line.contains("\"answer\"")).collect();
     assert!(records.iter().any(|record| record.contains("\"upgrade-1\"")), "{records:?}");
@@ -259,7 +259,7 @@ async fn data_folder_of_each_earlier_schema_can_be_used() {
         let installation = copy_data_folder(fixture);
 
         check_log_and_state(&installation, fixture);
-        installation.run_ok(&["migrate"]).unwrap();
+        installation.run_ok(&["system", "migrate"]).unwrap();
 
         check_log_and_state(&installation, fixture);
         check_idempotency_record(&installation);
@@ -283,7 +283,7 @@ async fn each_earlier_schema_can_be_used_on_postgres() {
         let installation = restore_dump(fixture);
 
         // The roles are those of this PostgreSQL cluster, so `migrate` has to grant the server its privileges.
-        installation.run_ok(&["migrate"]).unwrap();
+        installation.run_ok(&["system", "migrate"]).unwrap();
 
         check_log_and_state(&installation, fixture);
         check_idempotency_record(&installation);

@@ -53,6 +53,6 @@ fn describe(Eligibility { subject, role, rules, .. }: &Eligibility) -> String {
     let approval = if rules.approvals.unwrap_or(0) == 0 { "without" } else { "with" };
     let proof = if rules.requires_proof { ", after a fresh proof" } else { "" };
     format!(
-        "{name} may escalate to role:{role}, {approval} approval{proof}; only `charter eligibility withdraw` ends that"
+        "{name} may escalate to role:{role}, {approval} approval{proof}; only `charter request eligibility withdraw` ends that"
     )
 }

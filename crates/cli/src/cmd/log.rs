@@ -1,4 +1,4 @@
-//! `charter log`: prints which log a server has, and checkpoints and proofs that reveal a later change of it. It also
+//! `charter audit log`: prints which log a server has, and checkpoints and proofs that reveal a later change of it. It also
 //! fetches the log for the offline tools.
 
 use crate::{

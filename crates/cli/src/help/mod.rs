@@ -9,10 +9,7 @@ mod reference;
 mod serve_options;
 mod tips;
 
-use crate::{
-    cli::Cli,
-    verb_groups::{with_groups, without_group},
-};
+use crate::cli::Cli;
 use clap::{Arg, ArgAction, ArgMatches, Command, CommandFactory, error::ErrorKind};
 
 /// What other programs call these verbs. The names are accepted where no other verb has them, and not shown.
@@ -26,7 +23,7 @@ const OTHER_NAMES: [(&str, &[&str]); 7] = [
     ("revoke", &["rm", "delete"]),
 ];
 
-/// Returns all verbs without their groups, with their other names and with `--yes` everywhere.
+/// Returns all verbs with their other names and with `--yes` everywhere.
 pub(crate) fn command() -> Command {
     let yes = Arg::new("yes").short('y').long("yes").action(ArgAction::SetTrue);
     // Verbs that ask for confirmation show the flag. The others accept it, so that scripts can always add it.
@@ -35,7 +32,7 @@ pub(crate) fn command() -> Command {
 
 /// Returns the command line as the help presents it.
 pub(crate) fn presented(command: Command) -> Command {
-    let command = serve_options::in_sections(with_groups(command));
+    let command = serve_options::in_sections(command);
     let overview = overview::short(&command);
     command.help_template(overview)
 }
@@ -67,7 +64,7 @@ pub(crate) fn parse(arguments: Command) -> ArgMatches {
     } else {
         program.try_get_matches()
     };
-    parsed.map(without_group).unwrap_or_else(|error| match error.kind() {
+    parsed.unwrap_or_else(|error| match error.kind() {
         ErrorKind::DisplayHelp | ErrorKind::DisplayVersion => error.exit(),
         _ => {
             // A usage line shows what was given. What a variable gives would look as if it were required.
@@ -115,7 +112,7 @@ mod tests {
             "charter group remove ops bob",
             "charter grant rm 7",
             "charter object move server:s1 --top",
-            "charter --yes token revoke 7",
+            "charter --yes account token revoke 7",
         ] {
             assert!(command().try_get_matches_from(line.split(' ')).is_ok(), "{line}");
         }

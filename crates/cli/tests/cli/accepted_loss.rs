@@ -46,8 +46,8 @@ impl Site {
         changes(self);
         self.stop();
         self.copy("older.db", "data/charter.db");
-        let loss = self.home.run("accept-loss --data data -o json").json();
-        self.home.run(&format!("accept-loss {}-{} --data data", loss["first"], loss["last"])).done();
+        let loss = self.home.run("system accept-loss --data data -o json").json();
+        self.home.run(&format!("system accept-loss {}-{} --data data", loss["first"], loss["last"])).done();
         self.start();
     }
 
@@ -64,7 +64,7 @@ fn segments_continue_and_a_restore_follows_the_new_history() {
     let mut site = Site::new();
     site.home.run("user create ann").done();
     site.lose(|site| drop(site.home.run("user create lost").done()));
-    let doctor = |site: &Site| site.home.run("doctor --data data").stdout;
+    let doctor = |site: &Site| site.home.run("system doctor --data data").stdout;
     site.stop();
     assert!(doctor(&site).contains("no new events are backed up"), "{}", doctor(&site));
 
@@ -73,7 +73,9 @@ fn segments_continue_and_a_restore_follows_the_new_history() {
     site.stop();
 
     assert!(!doctor(&site).contains("no new events are backed up"), "{}", doctor(&site));
-    site.home.run("restore --backups data/backups --data restored --take-over --keep-credentials").done();
+    site.home
+        .run("system restore --backups data/backups --data restored --take-over --keep-credentials")
+        .done();
     let server = Server::start(&site.home.path("restored"));
     site.home.server = Some(server.url.clone());
     site.home.run_with(&["login", "ada", "--password-stdin"], PASSWORD).done();
@@ -106,7 +108,8 @@ fn old_copy_with_an_accepted_loss_does_not_take_the_backups_over() {
 #[test]
 fn report_and_evidence_of_a_review_name_the_loss() {
     let mut site = Site::new();
-    for line in ["user create kim", "folder create eu", "grant allow kim -p core.folder.read --on folder:eu"]
+    for line in
+        ["user create kim", "object folder create eu", "grant allow kim -p core.folder.read --on folder:eu"]
     {
         site.home.run(line).done();
     }
@@ -139,10 +142,10 @@ fn comparison_from_before_the_loss_removes_nothing() {
     let mut cursor = Value::Null;
     site.lose(|site| {
         site.home.run("group create lost").done();
-        site.home.run("folder create gone --in docs").done();
+        site.home.run("object folder create gone --in docs").done();
         cursor = site.compare(&token, &json!({"types": ["folder"], "allow_empty": true}))["cursor"].take();
     });
-    site.home.run("folder create fresh --in docs").done();
+    site.home.run("object folder create fresh --in docs").done();
     site.home.run("group create later").done();
 
     let end = site.compare(&token, &json!({"cursor": cursor, "receipts": []}));

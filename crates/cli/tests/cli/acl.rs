@@ -79,7 +79,7 @@ fn file_makes_the_first_grant_to_a_built_in_group() {
     let server = Server::start(data.path());
     let home = server.set_up();
     home.run("user create bob").done();
-    home.run("folder create handbook").done();
+    home.run("object folder create handbook").done();
     home.file(
         "docs.yaml",
         "namespace: docs\npermissions: [{key: docs.folder.use, object_types: [folder]}]\n",

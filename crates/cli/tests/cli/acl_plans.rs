@@ -131,7 +131,7 @@ fn eligibilities_and_escalations_are_listed_instead_of_no_changes() {
     apply(&home, &declare("server:lobby", "purge => true,", reader));
     home.file("open.pp", &declare("server:lobby", "", reader));
     home.run_with(&["user", "create", "olga", "--password-stdin"], PASSWORD).done();
-    home.run("eligibility give olga --role game-operator --on server:lobby").done();
+    home.run("request eligibility give olga --role game-operator --on server:lobby").done();
     let olga = Home::at(&server);
     olga.run_with(&["login", "olga", "--password-stdin"], PASSWORD).done();
     olga.run("escalate --to game-operator --on server:lobby --for 10m --reason Outage").done();
@@ -148,7 +148,7 @@ fn eligibilities_and_escalations_are_listed_instead_of_no_changes() {
     let keys: String = reading.split(' ').map(|key| format!(" -p {key}")).collect();
     home.run("user create bot --kind service").done();
     home.run(&format!("grant allow bot -p minecraft.server.read -p core.permission.read{keys}")).done();
-    home.file("token", &home.run("token create drift --for bot -q").done().stdout);
+    home.file("token", &home.run("account token create drift --for bot -q").done().stdout);
     let blind = home.run("acl drift open.pp --detailed-exitcode --token-file token");
     blind.fails(6, "its eligibilities are not shown");
     assert!(blind.stdout.starts_with("Not everything could be compared"), "{}", blind.stdout);

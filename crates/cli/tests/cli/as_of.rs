@@ -5,8 +5,16 @@ use crate::support::{Home, Server};
 const RESTART: &str = "minecraft.server.restart";
 
 fn head(home: &Home) -> String {
-    home.run("events ls -o json --limit 500").done().json().as_array().unwrap().last().unwrap()["offset"]
+    home.run("audit events ls -o json --limit 500").done().json().as_array().unwrap().last().unwrap()["offset"]
         .to_string()
+}
+
+fn assert_inventory_has_one_revocation(data: &Home, source: &str) {
+    let inventory = data.run(&format!("system replay inventory {source} -o json")).done().json();
+    assert_eq!(inventory["events"], inventory["head"]);
+    let kinds = inventory["kinds"].as_array().unwrap();
+    let revoked = kinds.iter().find(|kind| kind["type"] == "grant.revoked").unwrap();
+    assert_eq!((&revoked["events"], &revoked["readable"]), (&1.into(), &true.into()));
 }
 
 #[test]
@@ -45,41 +53,35 @@ fn historical_decisions_agree_between_server_and_log() {
 
     let file = data.path("log.jsonl").display().to_string();
     let folder = data.path("data").display().to_string();
-    data.run(&format!("replay export --data {folder} --out {file}")).done();
+    data.run(&format!("system replay export --data {folder} --out {file}")).done();
     let kim = ada.run("user get kim -o json").done().json()["id"].as_str().unwrap().to_owned();
     for from in [format!("--data {folder}"), format!("--file {file}")] {
         for (version, code) in [(&granted, 0), (&revoked, 3)] {
             let arguments = format!("--user {kim} --permission {RESTART} --object server:survival");
-            let ran = data.run(&format!("replay as-of {version} {from} {arguments} -o json"));
+            let ran = data.run(&format!("system replay as-of {version} {from} {arguments} -o json"));
             assert_eq!((ran.code, &ran.json()["allowed"]), (code, &(code == 0).into()), "{ran:?}");
             assert_eq!(ran.json()["policy_version"].to_string(), *version);
             let who = data.run(&format!(
-                "replay as-of {version} {from} --permission {RESTART} --object server:survival"
+                "system replay as-of {version} {from} --permission {RESTART} --object server:survival"
             ));
             assert_eq!(who.done().stdout.contains(&kim), code == 0);
         }
-        let all = data.run(&format!("replay as-of {revoked} {from} -o json")).done().json();
+        let all = data.run(&format!("system replay as-of {revoked} {from} -o json")).done().json();
         assert_eq!(all["version"].to_string(), revoked);
-        let rows = data.run(&format!("replay inventory {from} -o json")).done().json();
-        assert_eq!(rows["events"], rows["head"]);
-        let of = |name: &str| {
-            let kinds = rows["kinds"].as_array().unwrap();
-            kinds.iter().find(|kind| kind["type"] == name).unwrap().clone()
-        };
-        assert_eq!(
-            (&of("grant.revoked")["events"], &of("grant.revoked")["readable"]),
-            (&1.into(), &true.into())
-        );
-        data.run(&format!("replay as-of 0 {from}")).fails(1, "before the installation was created");
-        data.run(&format!("replay as-of 2999-01-01T00:00:00Z {from}")).fails(1, "is after the last event");
-        data.run(&format!("replay as-of 5 {from} --object server:survival")).fails(2, "`--object` needs");
+        assert_inventory_has_one_revocation(&data, &from);
+        data.run(&format!("system replay as-of 0 {from}")).fails(1, "before the installation was created");
+        data.run(&format!("system replay as-of 2999-01-01T00:00:00Z {from}"))
+            .fails(1, "is after the last event");
+        data.run(&format!("system replay as-of 5 {from} --object server:survival"))
+            .fails(2, "`--object` needs");
     }
     let by_name = format!("--user kim --permission {RESTART} --object server:survival");
-    assert_eq!(data.run(&format!("replay as-of {granted} --data {folder} {by_name}")).code, 0);
-    data.run(&format!("replay as-of {granted} --file {file} {by_name}"))
+    assert_eq!(data.run(&format!("system replay as-of {granted} --data {folder} {by_name}")).code, 0);
+    data.run(&format!("system replay as-of {granted} --file {file} {by_name}"))
         .fails(2, "names of users are encrypted");
-    let verified = data.run(&format!("replay verify --data {folder} -o json")).done().json();
-    let whole = data.run(&format!("replay as-of {} --data {folder} -o json", verified["head"])).done().json();
+    let verified = data.run(&format!("system replay verify --data {folder} -o json")).done().json();
+    let whole =
+        data.run(&format!("system replay as-of {} --data {folder} -o json", verified["head"])).done().json();
     assert_eq!(whole["state_digest"], verified["state_digest"]);
 }
 
@@ -96,19 +98,20 @@ fn replay_prints_like_the_server_and_reads_one_log() {
     let kim = kim.as_str().unwrap();
     let file = data.path("log.jsonl").display().to_string();
     let folder = data.path("data").display().to_string();
-    data.run(&format!("replay export --data {folder} --out {file}")).done();
+    data.run(&format!("system replay export --data {folder} --out {file}")).done();
 
     let server_output = ada.run("what kim server:survival").done().stdout;
     for from in [format!("--data {folder}"), format!("--file {file}")] {
         let arguments = format!("{from} --user {kim} --object server:survival");
-        let output = data.run(&format!("replay as-of {granted} {arguments}")).done();
+        let output = data.run(&format!("system replay as-of {granted} {arguments}")).done();
         assert!(output.stdout.contains("own grant at server:survival"), "{output:?}");
         assert_eq!(output.stdout, server_output);
-        let output = data.run(&format!("replay as-of {granted} {arguments} --permission {RESTART}")).done();
+        let output =
+            data.run(&format!("system replay as-of {granted} {arguments} --permission {RESTART}")).done();
         assert!(output.stdout.ends_with("grant, 1 grant\n"), "{output:?}");
     }
-    let as_of = format!("replay as-of {granted}");
-    for reads in ["replay verify", "replay inventory", as_of.as_str()] {
+    let as_of = format!("system replay as-of {granted}");
+    for reads in ["system replay verify", "system replay inventory", as_of.as_str()] {
         data.run(&format!("{reads} --data {folder} --file {file}")).fails(2, "can't be used together");
         data.run_in(&[("CHARTER_DATA", &folder)], &format!("{reads} --file {file}")).done();
     }
@@ -121,14 +124,14 @@ fn invalid_version_is_refused_by_every_verb() {
     let ada = server.set_up();
     let data = format!("--data {}", data.path("data").display());
     for arguments in [
-        "diff --from yesterday".to_owned(),
+        "audit diff --from yesterday".to_owned(),
         "audit --from yesterday".to_owned(),
         "check ada core.user.read --as-of yesterday".to_owned(),
-        format!("replay diff --from yesterday {data}"),
-        format!("replay as-of yesterday {data}"),
+        format!("system replay diff --from yesterday {data}"),
+        format!("system replay as-of yesterday {data}"),
     ] {
         ada.run(&arguments).fails(2, "use an offset, a time");
     }
-    ada.run("diff --from 0s").done();
+    ada.run("audit diff --from 0s").done();
     ada.run("audit --from 1h").done();
 }

@@ -99,10 +99,7 @@ fn empty_report_says_what_it_is_and_files_for_programs_get_no_heading() {
     assert_contains(&ada.run(question).done().stdout, &heading);
     assert_contains(&ada.run(&format!("{question} -o csv --heading")).done().stdout, &heading);
     let file = ada.run(&format!("{question} -o csv")).done().stdout;
-    assert!(
-        file.starts_with("offset,recorded,who,what,on,change,reason") && file.lines().count() == 1,
-        "{file}"
-    );
+    assert!(file.starts_with("offset,time,type,author,") && file.lines().count() == 1, "{file}");
     ada.run(&format!("{question} -o json")).is(0, "[]\n", "");
     for report in ["audit decisions", "audit sign-in ls", "audit findings", "what ada --all"] {
         assert!(ada.run(report).done().stdout.starts_with("Question"), "{report}");
@@ -151,7 +148,7 @@ fn report_of_a_review_has_its_scope_omissions_totals_and_what_members_keep() {
         &ada,
         &[
             "user create kim",
-            "folder create eu",
+            "object folder create eu",
             "group create leads",
             "group add leads kim",
             "grant allow group:leads -p core.folder.read --on folder:eu",

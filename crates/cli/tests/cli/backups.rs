@@ -13,7 +13,7 @@ fn start_filled_server(data: &Path, variables: &[(&str, &str)]) -> Server {
     let server = Server::start_with(data, variables);
     let ada = server.set_up();
     ada.run_with(&["user", "create", "grace", "--name", "Grace Hopper", "--password-stdin"], PASSWORD).done();
-    ada.run("token create nightly").done();
+    ada.run("account token create nightly").done();
     server
 }
 
@@ -30,12 +30,12 @@ fn only_file(folder: &Path, ending: &str) -> PathBuf {
 fn assert_usable(home: &Home, data: &Path, variables: &[(&str, &str)], name: Option<&str>) {
     let mut recover = home.command();
     recover.envs(variables.iter().copied());
-    recover.args(["recover-admin", "--username", "ada", "--password-stdin", "--data"]).arg(data);
+    recover.args(["system", "recover-admin", "--username", "ada", "--password-stdin", "--data"]).arg(data);
     crate::support::finish(&mut recover, PASSWORD).done();
     let server = Server::start_with(data, variables);
     let ada = Home::at(&server);
     ada.run_with(&["login", "ada", "--password-stdin"], PASSWORD).done();
-    let tokens = ada.run("token ls -o json").done().json();
+    let tokens = ada.run("account token ls -o json").done().json();
     assert_eq!(tokens[0]["secret_lost"], true, "{tokens}");
     let users = ada.run("user ls -o json").done().json();
     let names: Vec<_> =
@@ -51,9 +51,9 @@ fn folder_backup_restores_with_and_without_names() {
     let data = home.path("data");
     let server = start_filled_server(&data, &[]);
     let data = data.display();
-    home.run(&format!("backup --offline --data {data}")).fails(1, "leave out `--offline`");
+    home.run(&format!("system backup --offline --data {data}")).fails(1, "leave out `--offline`");
     assert_eq!(server.stop("-TERM"), 0);
-    let taken = home.run(&format!("backup --offline --data {data} --reason nightly")).done();
+    let taken = home.run(&format!("system backup --offline --data {data} --reason nightly")).done();
     let folder = home.path("data/backups");
     let file = only_file(&folder, "backup");
     let keys = only_file(&folder, "keys");
@@ -61,25 +61,25 @@ fn folder_backup_restores_with_and_without_names() {
     assert!(taken.stdout.contains("the keys of 2 users in `"), "{taken:?}");
     let file = file.display();
     let keys = keys.display();
-    let verified = home.run(&format!("backup verify {file} --keys {keys} -o json")).done().json();
+    let verified = home.run(&format!("system backup verify {file} --keys {keys} -o json")).done().json();
     assert_eq!((&verified["users_with_key"], &verified["users_without_key"]), (&2.into(), &0.into()));
     assert!(taken.stdout.contains(verified["sha256"].as_str().unwrap()));
-    let again = home.run(&format!("backup --offline --data {data} -o json")).done().json();
+    let again = home.run(&format!("system backup --offline --data {data} -o json")).done().json();
     let result = &again["result"];
     let path = result["file"].as_str().unwrap();
     assert_eq!(result["bytes"], std::fs::metadata(home.path(path)).unwrap().len());
     assert!(again["detail"].as_str().unwrap().starts_with(&format!("`{path}`: events up to")), "{again}");
-    let named = home.run(&format!("backup --offline --data {data} -o name")).done().stdout;
+    let named = home.run(&format!("system backup --offline --data {data} -o name")).done().stdout;
     assert!(home.path(named.trim_end()).is_file(), "{named}");
-    let log = home.run(&format!("replay export --data {data}")).done().stdout;
+    let log = home.run(&format!("system replay export --data {data}")).done().stdout;
     assert!(log.contains("\"operations.backup_taken\"") && log.contains("\"nightly\""), "{log}");
 
-    let restored = home.run(&format!("restore {file} --keys {keys} --data there")).done();
+    let restored = home.run(&format!("system restore {file} --keys {keys} --data there")).done();
     assert!(restored.stdout.contains(&format!("up to offset {}, as of", verified["head"])), "{restored:?}");
     assert!(restored.stderr.contains("`charter system recover-admin`"), "{restored:?}");
     assert!(!restored.stderr.contains("names stay encrypted"), "{restored:?}");
     assert_usable(&home, &home.path("there"), &[], Some("Grace Hopper"));
-    let without_keys = home.run(&format!("restore {file} --data sealed")).done();
+    let without_keys = home.run(&format!("system restore {file} --data sealed")).done();
     assert!(
         without_keys.stderr.contains("No key was found for 2 users, whose names stay encrypted"),
         "{without_keys:?}"
@@ -95,15 +95,15 @@ fn database_backup_restores_into_another_database() {
     let to = Database::fresh("restored").unwrap();
     let data = tempfile::tempdir().unwrap();
     let server = start_filled_server(data.path(), &database_variables(&from));
-    home.run_in(&database_variables(&from), "backup --offline").fails(2, "use `--backups FOLDER`");
-    home.run_in(&database_variables(&from), "backup --offline --backups kept").done();
+    home.run_in(&database_variables(&from), "system backup --offline").fails(2, "use `--backups FOLDER`");
+    home.run_in(&database_variables(&from), "system backup --offline --backups kept").done();
     let file = only_file(&home.path("kept"), "backup");
     let keys = only_file(&home.path("kept"), "keys");
     let file = file.display();
     let keys = keys.display();
-    let refused = home.run_in(&database_variables(&from), &format!("restore {file}"));
+    let refused = home.run_in(&database_variables(&from), &format!("system restore {file}"));
     refused.fails(5, "the store is not empty: it holds log ");
-    home.run_in(&database_variables(&to), &format!("restore {file} --keys {keys}")).done();
+    home.run_in(&database_variables(&to), &format!("system restore {file} --keys {keys}")).done();
     assert_usable(&home, &home.path("data"), &database_variables(&to), Some("Grace Hopper"));
     assert_eq!(server.stop("-TERM"), 0);
 }
@@ -113,14 +113,14 @@ fn database_backup_restores_into_another_database() {
 fn database_gets_a_named_backup_although_a_data_folder_is_given() {
     let home = Home::new();
     assert_eq!(start_filled_server(&home.path("data"), &[]).stop("-TERM"), 0);
-    home.run("backup --offline --data data").done();
+    home.run("system backup --offline --data data").done();
     let file = only_file(&home.path("data/backups"), "backup");
     let keys = only_file(&home.path("data/backups"), "keys");
     let database = Database::fresh("beside").unwrap();
     let variables = database_variables(&database);
-    home.run_in(&variables, "restore --data there").fails(2, "use `--trial FOLDER`");
+    home.run_in(&variables, "system restore --data there").fails(2, "use `--trial FOLDER`");
 
-    let restore = format!("restore {} --keys {} --data there", file.display(), keys.display());
+    let restore = format!("system restore {} --keys {} --data there", file.display(), keys.display());
     let restored = home.run_in(&variables, &restore).done();
 
     assert!(restored.stderr.contains("Restoring into the database `"), "{restored:?}");
@@ -133,7 +133,7 @@ fn database_gets_a_named_backup_although_a_data_folder_is_given() {
 fn damaged_or_foreign_backup_is_refused() {
     let home = Home::new();
     assert_eq!(start_filled_server(&home.path("data"), &[]).stop("-TERM"), 0);
-    home.run("backup --offline --data data").done();
+    home.run("system backup --offline --data data").done();
     let file = only_file(&home.path("data/backups"), "backup");
     let keys = only_file(&home.path("data/backups"), "keys");
     let whole = std::fs::read(&file).unwrap();
@@ -144,19 +144,20 @@ fn damaged_or_foreign_backup_is_refused() {
     std::fs::write(home.path("altered"), altered).unwrap();
     for wrong in ["cut", "altered", "data/charter.db"] {
         let message = format!("`{wrong}` is not an unchanged backup: line ");
-        home.run(&format!("backup verify {wrong}")).fails(1, &message);
-        home.run(&format!("restore {wrong} --data there")).fails(1, &message);
+        home.run(&format!("system backup verify {wrong}")).fails(1, &message);
+        home.run(&format!("system restore {wrong} --data there")).fails(1, &message);
     }
     assert_eq!(start_filled_server(&home.path("other"), &[]).stop("-TERM"), 0);
-    home.run("backup --offline --data other").done();
+    home.run("system backup --offline --data other").done();
     let others = only_file(&home.path("other/backups"), "keys").display().to_string();
     let file = file.display();
-    home.run(&format!("restore {file} --keys {others} --data there")).fails(5, "the keys belong to log ");
-    home.run(&format!("restore {file} --keys {file} --data there"))
+    home.run(&format!("system restore {file} --keys {others} --data there"))
+        .fails(5, "the keys belong to log ");
+    home.run(&format!("system restore {file} --keys {file} --data there"))
         .fails(1, "is not an unchanged file of user keys");
-    home.run(&format!("restore {file} --keep-passwords --data there")).fails(2, "--keys");
+    home.run(&format!("system restore {file} --keep-passwords --data there")).fails(2, "--keys");
     assert!(!home.path("there").exists());
-    home.run(&format!("restore {file} --keys {} --data data", keys.display()))
+    home.run(&format!("system restore {file} --keys {} --data data", keys.display()))
         .fails(5, "the store is not empty");
 }
 
@@ -164,14 +165,14 @@ fn damaged_or_foreign_backup_is_refused() {
 fn keys_file_is_not_replaced_by_store_without_keys() {
     let home = Home::new();
     assert_eq!(start_filled_server(&home.path("data"), &[]).stop("-TERM"), 0);
-    home.run("backup --offline --data data").done();
+    home.run("system backup --offline --data data").done();
     let file = only_file(&home.path("data/backups"), "backup");
     let keys = only_file(&home.path("data/backups"), "keys");
     let before = std::fs::read(&keys).unwrap();
-    home.run(&format!("restore {} --data there", file.display())).done();
-    let refused = home.run("backup --offline --data there --backups data/backups");
+    home.run(&format!("system restore {} --data there", file.display())).done();
+    let refused = home.run("system backup --offline --data there --backups data/backups");
     refused.fails(1, "the key file has keys of 2 users that this installation does not have");
     assert_eq!(std::fs::read(&keys).unwrap(), before);
     std::fs::rename(&keys, home.path("safe.keys")).unwrap();
-    home.run("backup --offline --data there --backups data/backups").done();
+    home.run("system backup --offline --data there --backups data/backups").done();
 }

@@ -1,4 +1,4 @@
-//! `charter catalog types`.
+//! `charter application catalog types`.
 
 use crate::support::{Home, Server};
 use std::process::Command;
@@ -14,7 +14,7 @@ object_types:
 ";
 
 fn types(language: &str) -> String {
-    Home::new().run_with(&["catalog", "types", language, "-"], CATALOG).done().stdout
+    Home::new().run_with(&["application", "catalog", "types", language, "-"], CATALOG).done().stdout
 }
 
 #[test]
@@ -64,17 +64,17 @@ fn server_gives_what_the_last_file_gives() {
     let ada = server.set_up();
     let earlier = CATALOG.replace("permissions:\n", "permissions:\n  - {key: docs.doc.print}\n");
     for catalog in [&earlier, CATALOG] {
-        ada.run_with(&["catalog", "apply", "-"], catalog).done();
+        ada.run_with(&["application", "catalog", "apply", "-"], catalog).done();
     }
-    ada.run("catalog types python --namespace docs").is(0, &types("python"), "");
-    assert_ne!(ada.run("catalog types python --namespace dcos").code, 0);
+    ada.run("application catalog types python --namespace docs").is(0, &types("python"), "");
+    assert_ne!(ada.run("application catalog types python --namespace dcos").code, 0);
 }
 
 #[test]
 fn catalog_that_gives_no_valid_source_is_refused() {
     let run = |language: &str, permissions: &str| {
         let catalog = format!("namespace: x\npermissions: [{permissions}]\n");
-        Home::new().run_with(&["catalog", "types", language, "-"], &catalog)
+        Home::new().run_with(&["application", "catalog", "types", language, "-"], &catalog)
     };
     for language in ["go", "rust"] {
         run(language, "{key: x.a.b-c}, {key: x.a.b_c}").fails(2, "would both be named `ABC`");
@@ -82,5 +82,5 @@ fn catalog_that_gives_no_valid_source_is_refused() {
     run("go", "{key: x.type.folder}").fails(2, "would both be named `TypeFolder`");
     run("python", "").fails(2, "has no permissions");
     run("python", "{key: y.a.b}").fails(2, "`y.a.b` is outside the namespace");
-    Home::new().run("catalog types go x.yaml --package func").fails(2, "no keyword of Go");
+    Home::new().run("application catalog types go x.yaml --package func").fails(2, "no keyword of Go");
 }

@@ -1,4 +1,4 @@
-//! `charter diff` and `--preview` against a real server.
+//! `charter audit diff` and `--preview` against a real server.
 
 use crate::support::{Home, PASSWORD, Server};
 
@@ -7,7 +7,7 @@ const CATALOG: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/examples/minecraft.y
 fn prepared(data: &std::path::Path) -> (Server, Home) {
     let server = Server::start(data);
     let ada = server.set_up();
-    ada.run(&format!("catalog apply {CATALOG}")).done();
+    ada.run(&format!("application catalog apply {CATALOG}")).done();
     ada.run_with(&["user", "create", "bob", "--password-stdin"], PASSWORD).done();
     ada.run("object create server:s1").done();
     (server, ada)
@@ -17,7 +17,7 @@ fn prepared(data: &std::path::Path) -> (Server, Home) {
 fn preview_shows_effects_and_changes_nothing() {
     let data = tempfile::tempdir().unwrap();
     let (_server, ada) = prepared(data.path());
-    let before = ada.run("events ls -o json").done().stdout;
+    let before = ada.run("audit events ls -o json").done().stdout;
     let shown = ada.run("grant allow bob -p minecraft.server.restart --on server:s1 --preview").done();
     assert!(shown.stdout.starts_with("1 user gains"), "{}", shown.stdout);
     assert!(
@@ -37,19 +37,19 @@ fn preview_shows_effects_and_changes_nothing() {
     ada.run("--preview check bob minecraft.server.restart")
         .fails(2, "`--preview` can't show what this command does");
     ada.run("--preview serve").fails(2, "`--preview` can't show what this command does");
-    assert_eq!(ada.run("events ls -o json").done().stdout, before);
+    assert_eq!(ada.run("audit events ls -o json").done().stdout, before);
 }
 
 #[test]
 fn diff_lists_gained_and_lost_permissions() {
     let data = tempfile::tempdir().unwrap();
     let (_server, ada) = prepared(data.path());
-    let head = || ada.run("whoami -o json").done().json()["policy_version"].to_string();
+    let head = || ada.run("account whoami -o json").done().json()["policy_version"].to_string();
     let start = head();
     ada.run("grant allow bob -p minecraft.server.restart -p minecraft.server.read --on server:s1").done();
     let given = head();
     ada.run("user suspend bob").done();
-    let shown = ada.run(&format!("diff --from {start} --to {given}")).done();
+    let shown = ada.run(&format!("audit diff --from {start} --to {given}")).done();
     let (heading, changes) = shown.stdout.split_once("\n\n").unwrap();
     assert_eq!(
         changes,
@@ -58,14 +58,16 @@ fn diff_lists_gained_and_lost_permissions() {
          through an allow for user:bob on server:s1 (it begins)\n"
     );
     assert!(heading.contains(&format!("Offset {start} (")), "{heading}");
-    let lost =
-        ada.run(&format!("diff --from {given} --permission minecraft.server.read -o json")).done().json();
+    let lost = ada
+        .run(&format!("audit diff --from {given} --permission minecraft.server.read -o json"))
+        .done()
+        .json();
     assert_eq!(lost["changes"][0]["change"], "lost");
     assert_eq!(lost["changes"][0]["after"]["reason_code"], "inactive_subject");
-    ada.run(&format!("diff --from {start}")).done();
-    ada.run(&format!("diff --from {start} --to {given} --rows 1")).fails(1, "diff_too_large");
-    ada.run("diff --from 999999").fails(1, "beyond_head");
-    ada.run("diff").fails(2, "--from");
+    ada.run(&format!("audit diff --from {start}")).done();
+    ada.run(&format!("audit diff --from {start} --to {given} --rows 1")).fails(1, "diff_too_large");
+    ada.run("audit diff --from 999999").fails(1, "beyond_head");
+    ada.run("audit diff").fails(2, "--from");
 }
 
 #[test]
@@ -76,7 +78,7 @@ fn simulated_command_without_caller_is_the_systems() {
     let create = r#""command": "group.create", "slug": "tried", "name": "Tried""#;
     let simulate = |line: &str| {
         let file = ada.file("commands.jsonl", line);
-        ada.run(&format!("replay simulate {file} --data {}", data.path().display()))
+        ada.run(&format!("system replay simulate {file} --data {}", data.path().display()))
     };
     let by_system = simulate(&format!("{{{create}}}")).done();
     assert!(by_system.stderr.contains("The system gives the commands without `as`"), "{by_system:?}");
@@ -89,9 +91,9 @@ fn simulated_command_without_caller_is_the_systems() {
 fn checkpoint_and_proof_are_printed_as_json() {
     let data = tempfile::tempdir().unwrap();
     let (_server, ada) = prepared(data.path());
-    let note = ada.run("log checkpoint -o json").done().json();
+    let note = ada.run("audit log checkpoint -o json").done().json();
     assert!(note["checkpoint"].as_str().unwrap().starts_with("charter/"), "{note}");
-    let proof = ada.run("log prove 1 -o json").done().json();
+    let proof = ada.run("audit log prove 1 -o json").done().json();
     assert_eq!(proof["offset"], 1);
     assert!(proof["proof"].as_str().unwrap().contains("charter/"), "{proof}");
 }

@@ -60,11 +60,11 @@ impl Fixture {
         let ada = publishing.set_up();
         ada.run("user create reader --kind service").done();
         ada.run("grant allow reader -p core.audit.read -p core.group.create").done();
-        let token = ada.run("token create stream --for reader").done().stdout.trim().to_owned();
+        let token = ada.run("account token create stream --for reader").done().stdout.trim().to_owned();
         // Text that a consumer could hash in another form than it was sent, or take for the payload.
         let awkward = r#"Zoë,"payload":{}\"#;
         ada.run_with(&["group", "create", "ops", "--name", awkward, "--reason", awkward], "").done();
-        let published = ada.run("events ls -o jsonl").done().stdout.lines().count();
+        let published = ada.run("audit events ls -o jsonl").done().stdout.lines().count();
         assert_eq!(publishing.stop("-TERM"), 0);
 
         let server = Server::start(&home.path("data"));
@@ -77,7 +77,7 @@ impl Fixture {
     }
 
     fn log(&self) -> Vec<Value> {
-        json_lines(&self.charter("events ls -o jsonl"))
+        json_lines(&self.charter("audit events ls -o jsonl"))
     }
 
     fn python(&self) -> Command {
@@ -86,7 +86,7 @@ impl Fixture {
     }
 
     fn publish(&self, body: &Value) {
-        let log = self.charter("log show -o json").json();
+        let log = self.charter("audit log show -o json").json();
         let subject = format!("charter.{}.group.created", log["log_id"].as_str().unwrap());
         let arguments = [self.nats.url(), subject, body.to_string()];
         finish(self.python().args(["-c", PUBLISH]).args(arguments), "").done();

@@ -10,7 +10,7 @@ const NOTICE_SECONDS_MAX: u64 = 60;
 /// Creates a migrated database.
 pub(crate) fn migrated_database(home: &Home) -> Database {
     let database = Database::fresh("cli").unwrap();
-    home.run_in(&database_variables(&database), "migrate").done();
+    home.run_in(&database_variables(&database), "system migrate").done();
     database
 }
 
@@ -25,7 +25,7 @@ fn server_variables(database: &Database) -> [(&'static str, &str); 1] {
 
 /// Waits until a server knows this many servers. It only updates their number when it renews its lease.
 fn wait_for_servers(home: &Home, count: usize) {
-    wait_for_lines(home, "servers -o name", count);
+    wait_for_lines(home, "system servers -o name", count);
 }
 
 fn wait_for_lines(home: &Home, command: &str, count: usize) {
@@ -46,31 +46,31 @@ fn wait_for_lines(home: &Home, command: &str, count: usize) {
 fn database_is_migrated_once_and_by_its_owner() {
     let home = Home::new();
     let database = Database::fresh("cli").unwrap();
-    let checked = home.run_in(&database_variables(&database), "migrate --check");
+    let checked = home.run_in(&database_variables(&database), "system migrate --check");
     assert_eq!(checked.code, 3, "{checked:?}");
     assert!(checked.stdout.contains("is empty; this build needs schema"), "{checked:?}");
     let refused = home.run_in(&server_variables(&database), "serve --listen 127.0.0.1:0");
-    refused.fails(1, "run `charter migrate` first");
+    refused.fails(1, "run `charter system migrate` first");
     assert!(!refused.stderr.contains("Creating schema"), "{refused:?}");
-    let not_owner = home.run_in(&server_variables(&database), "migrate");
+    let not_owner = home.run_in(&server_variables(&database), "system migrate");
     not_owner.fails(1, "put the address with the owner into `CHARTER_MIGRATION_URL`");
-    home.run_in(&server_variables(&database), "doctor").fails(1, "hint: set `CHARTER_MIGRATION_URL`");
+    home.run_in(&server_variables(&database), "system doctor").fails(1, "hint: set `CHARTER_MIGRATION_URL`");
 
-    let done = home.run_in(&database_variables(&database), "migrate").done();
+    let done = home.run_in(&database_variables(&database), "system migrate").done();
 
     assert!(done.stdout.contains("Created schema"), "{done:?}");
     assert!(
         done.stderr.contains(&format!("Servers can use it with the role {}", database.server_role)),
         "{done:?}"
     );
-    let again = home.run_in(&database_variables(&database), "migrate").done();
+    let again = home.run_in(&database_variables(&database), "system migrate").done();
     assert!(again.stdout.contains(" already has schema"), "{again:?}");
-    let checked = home.run_in(&server_variables(&database), "migrate --check -o json").done().json();
+    let checked = home.run_in(&server_variables(&database), "system migrate --check -o json").done().json();
     assert_eq!(checked["up_to_date"], true);
-    let by_server = home.run_in(&server_variables(&database), "migrate").done();
+    let by_server = home.run_in(&server_variables(&database), "system migrate").done();
     assert!(by_server.stdout.contains(" already has schema") && by_server.stderr.is_empty(), "{by_server:?}");
     let by_owner = [("CHARTER_MIGRATION_URL", database.owner_url.as_str())];
-    let by_owner = home.run_in(&by_owner, "migrate").done();
+    let by_owner = home.run_in(&by_owner, "system migrate").done();
     assert!(by_owner.stderr.contains("Only its owner"), "{by_owner:?}");
     let password = database.server_url.split(['@', ':']).nth(2).unwrap();
     assert!(!format!("{done:?}{again:?}{refused:?}").contains(password));
@@ -87,7 +87,7 @@ fn server_with_owner_url_migrates_empty_database() {
     assert!(!server.banner.contains("postgres://") && server.code.is_some(), "{}", server.banner);
     let other = ["setup", "--code", "AAAA-AAAA", "--username", "eve", "--password-stdin"];
     Home::at(&server).run_with(&other, PASSWORD).fails(3, "hint: copy the code from the server's output");
-    server.set_up().run("whoami -o name").is(0, "ada\n", "");
+    server.set_up().run("account whoami -o name").is(0, "ada\n", "");
     assert_eq!(server.stop("-TERM"), 0);
 }
 
@@ -110,16 +110,17 @@ fn servers_on_one_database_share_state() {
     // A read that names no version is answered from what its server has so far.
     wait_for_lines(&ada, "group get ops -o name", 1);
     ada.run("group get ops -o name").is(0, "ops\n", "");
-    ada.run(&format!("whoami --server {}", second.url)).fails(4, &format!("is not sent to {}", second.url));
+    ada.run(&format!("account whoami --server {}", second.url))
+        .fails(4, &format!("is not sent to {}", second.url));
     wait_for_servers(&ada, 2);
-    let doctor = home.run_in(&server_variables(&database), "doctor -o json").done().json();
+    let doctor = home.run_in(&server_variables(&database), "system doctor -o json").done().json();
     let found = |check: &str| {
         let row = doctor.as_array().unwrap().iter().find(|row| row["check"] == check);
         row.unwrap_or_else(|| panic!("{check}: {doctor}"))["detail"].as_str().unwrap().to_owned()
     };
     assert!(found("servers").starts_with("2 running"), "{doctor}");
     assert!(found("state").contains("digest"), "{doctor}");
-    home.run_in(&server_variables(&database), "verify").done();
+    home.run_in(&server_variables(&database), "system verify").done();
     assert_eq!(second.stop("-TERM"), 0);
     wait_for_servers(&ada, 1);
     assert_eq!(first.stop("-INT"), 0);
@@ -135,7 +136,7 @@ fn administrator_is_recovered_while_servers_run() {
     server.set_up();
     let mut recover = home.command();
     recover.env("CHARTER_DATABASE_URL", &database.server_url);
-    recover.args(["recover-admin", "--username", "eve", "--password-stdin"]);
+    recover.args(["system", "recover-admin", "--username", "eve", "--password-stdin"]);
     let recovered = crate::support::finish(&mut recover, PASSWORD).done();
     assert!(
         recovered.stderr.contains("as an administrator. Sign in with `charter login eve`"),
@@ -145,7 +146,7 @@ fn administrator_is_recovered_while_servers_run() {
     assert!(again.stderr.contains("eve was already an administrator"), "{again:?}");
     let eve = Home::at(&server);
     eve.run_with(&["login", "eve", "--password-stdin"], PASSWORD).done();
-    assert_eq!(eve.run("whoami -o json").json()["administrator"], true);
+    assert_eq!(eve.run("account whoami -o json").json()["administrator"], true);
 }
 
 #[test]
@@ -154,8 +155,8 @@ fn database_of_newer_build_is_refused() {
     let home = Home::new();
     let database = migrated_database(&home);
     database.sql("UPDATE log.schema_version SET version = 99").unwrap();
-    home.run_in(&database_variables(&database), "migrate --check").fails(3, "");
-    for verb in ["serve --listen 127.0.0.1:0", "migrate", "doctor", "verify"] {
+    home.run_in(&database_variables(&database), "system migrate --check").fails(3, "");
+    for verb in ["serve --listen 127.0.0.1:0", "system migrate", "system doctor", "system verify"] {
         home.run_in(&database_variables(&database), verb)
             .fails(1, "the database has schema 99, and this build only supports schemas up to");
     }

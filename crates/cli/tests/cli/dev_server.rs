@@ -1,4 +1,4 @@
-//! `charter serve --dev`, and the catalog file that it shares with `charter test`.
+//! `charter serve --dev`, and the catalog file that it shares with `charter application test`.
 
 use crate::support::{Home, finish};
 use serde_json::Value;
@@ -57,7 +57,7 @@ fn temporary_installation_prints_one_line_and_leaves_nothing() {
         "{exported:?}"
     );
     assert!(run("admin_token", "audit --events -q --subject docs:alice").stdout.contains("user.registered"));
-    let shown = run("admin_token", "-o json integration show docs").json();
+    let shown = run("admin_token", "-o json application show docs").json();
     assert_eq!((&shown["usage"]["users"], &ready["folder"]), (&Value::from(1), &Value::from("folder:docs")));
 
     charter_test_services::signal(server.0.id(), "TERM").unwrap();
@@ -93,8 +93,8 @@ checks: [{user: alice, permission: docs.doc.read, on: 'doc:plan', expect: allow}
 ";
     home.file("owners.yaml", scenario);
     let run = |args: &[&str]| finish(home.command().args(args), "").code;
-    assert_eq!(run(&["test", "--catalog", "docs.yaml", "owners.yaml"]), 0);
-    assert_ne!(run(&["test", "owners.yaml"]), 0);
+    assert_eq!(run(&["application", "test", "--catalog", "docs.yaml", "owners.yaml"]), 0);
+    assert_ne!(run(&["application", "test", "owners.yaml"]), 0);
 }
 
 #[test]

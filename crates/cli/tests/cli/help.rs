@@ -46,8 +46,8 @@ fn examples_work_as_printed() {
     home.run("demo").done();
     home.file("users.csv", "username\nnew-user\n");
     home.file("docs.yaml", "namespace: docs\npermissions: [{key: docs.doc.read, object_types: [folder]}]\n");
-    home.file("event.tlog-proof", &home.run("log prove 3").done().stdout);
-    let key = home.run("log show -o json").done().json()["verifier_key"].as_str().unwrap().to_owned();
+    home.file("event.tlog-proof", &home.run("audit log prove 3").done().stdout);
+    let key = home.run("audit log show -o json").done().json()["verifier_key"].as_str().unwrap().to_owned();
     let overview = home.run("help --all").done().stdout;
     let verbs = overview.lines().filter(|line| line.starts_with(|char: char| char.is_ascii_lowercase()));
     let mut verbs: Vec<_> = verbs.filter_map(|line| line.split_whitespace().next()).collect();

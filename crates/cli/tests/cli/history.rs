@@ -9,7 +9,7 @@ use serde_json::Value;
 use std::path::Path;
 
 fn head(ada: &Home) -> u64 {
-    ada.run("events ls --limit 1000 -o json").done().json().as_array().unwrap().len() as u64
+    ada.run("audit events ls --limit 1000 -o json").done().json().as_array().unwrap().len() as u64
 }
 
 #[test]
@@ -47,7 +47,7 @@ fn undo_needs_confirmation_and_can_be_undone() {
     );
     assert_eq!(undone.stdout, message);
     ada.run("check bob core.user.read").done();
-    let event = ada.run(&format!("events ls --after {at} -o json")).done().json();
+    let event = ada.run(&format!("audit events ls --after {at} -o json")).done().json();
     assert_eq!(event[0]["reason"], format!("undoes {first}"));
     let again = ada.run(&format!("undo {last} --yes -o json")).done().json();
     assert_eq!(again["undone_last"], Value::from(last));
@@ -63,8 +63,8 @@ fn refused_undo_names_its_reason() {
     ada.run("undo 0 --yes").fails(1, "before the installation was created");
     ada.run("undo 999999 --yes").fails(1, "is after the last event");
     ada.run("undo x --yes").fails(2, "use a whole number");
-    ada.run("folder create eu").done();
-    ada.run("folder rm eu --yes").done();
+    ada.run("object folder create eu").done();
+    ada.run("object folder rm eu --yes").done();
     let refused = ada.run(&format!("undo {} --yes", head(&ada)));
     refused.fails(5, "(not_undoable)").fails(5, "`object.deleted` at offset");
 }
@@ -77,14 +77,14 @@ fn exports_and_rebuilds(variables: &[(&str, &str)], data: &Path) {
     let home = Home::new();
     let run = |args: &str| home.run_in(variables, &format!("{args} --data {}", data.display()));
     let lines = |form: &str| -> Vec<Value> {
-        let text = run(&format!("replay export --format {form}")).done().stdout;
+        let text = run(&format!("system replay export --format {form}")).done().stdout;
         text.lines().map(|line| serde_json::from_str(line).unwrap()).collect()
     };
     for form in ["cloudevents", "ocsf"] {
-        let message = run(&format!("replay export --format {form}")).done().stderr;
+        let message = run(&format!("system replay export --format {form}")).done().stderr;
         assert!(message.contains("It can't be imported.") && !message.contains("--secrets"), "{message}");
         let secrets = home.path("secrets");
-        run(&format!("replay export --format {form} --secrets {}", secrets.display()))
+        run(&format!("system replay export --format {form} --secrets {}", secrets.display()))
             .fails(2, "can't be imported");
         assert!(!secrets.exists());
     }
@@ -98,11 +98,11 @@ fn exports_and_rebuilds(variables: &[(&str, &str)], data: &Path) {
         assert_eq!(ocsf["unmapped"]["hash"], event["hash"]);
         assert_eq!(ocsf["metadata"]["version"], "1.7.0");
     }
-    home.run_in(variables, "replay export --format xml").fails(2, "cloudevents");
+    home.run_in(variables, "system replay export --format xml").fails(2, "cloudevents");
 
     // The server runs meanwhile, and has its own tables.
     let into = home.path("new");
-    let built = run(&format!("replay rebuild --into {} -o json", into.display())).done().json();
+    let built = run(&format!("system replay rebuild --into {} -o json", into.display())).done().json();
     let built = built.as_array().unwrap();
     assert_eq!(built.len(), 4, "{built:?}");
     for one in built {
@@ -110,12 +110,12 @@ fn exports_and_rebuilds(variables: &[(&str, &str)], data: &Path) {
         assert!(one["rows"].as_u64().unwrap() > 0, "{one}");
     }
     assert!(into.join("tables.db").is_file());
-    run(&format!("replay rebuild --into {}", into.display())).fails(2, "already exists");
-    run("replay rebuild nothing").fails(2, "use one of ");
-    let one = run("replay rebuild directory").done().stdout;
+    run(&format!("system replay rebuild --into {}", into.display())).fails(2, "already exists");
+    run("system replay rebuild nothing").fails(2, "use one of ");
+    let one = run("system replay rebuild directory").done().stdout;
     assert!(one.contains("equal to the active tables."), "{one}");
     assert_eq!(server.stop("-TERM"), 0);
-    run("replay rebuild").done();
+    run("system replay rebuild").done();
 }
 
 #[test]

@@ -69,5 +69,5 @@ fn second_run_resumes_and_no_file_is_overwritten() {
     assert_eq!(fs::read(&token_file).unwrap(), token);
     File::create(terminal.folder().join("shop.token")).unwrap();
     assert!(run("charter init shop --type order --no-wait").contains("`shop.token` exists"));
-    assert_eq!(run("charter integration ls -o name"), "docs\n");
+    assert_eq!(run("charter application ls -o name"), "docs\n");
 }

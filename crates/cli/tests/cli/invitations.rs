@@ -80,11 +80,11 @@ fn invited_user_signs_in_and_resets_password() {
     assert!(email.contains("To: grace@example.org"), "{email}");
     let first = link_in(&email);
     assert!(first.starts_with("https://charter.example/invitation#chi_"), "{email}");
-    ada.run("invitation resend grace").is(0, "", "Sent grace an invitation.\n");
+    ada.run("user invitation resend grace").is(0, "", "Sent grace an invitation.\n");
     let second = link_in(&emails.recv_timeout(Duration::from_secs(30)).unwrap());
-    use_link(&grace, &["invitation", "accept"], &first, PASSWORD)
+    use_link(&grace, &["user", "invitation", "accept"], &first, PASSWORD)
         .fails(1, "this link is not valid, or no longer works: ask for a new one");
-    use_link(&grace, &["invitation", "accept"], &second, PASSWORD).is(
+    use_link(&grace, &["user", "invitation", "accept"], &second, PASSWORD).is(
         0,
         "",
         "Your account is ready. Sign in with `charter login grace`.\n",
@@ -92,21 +92,22 @@ fn invited_user_signs_in_and_resets_password() {
     grace.run_with(&["login", "grace", "--password-stdin"], PASSWORD).done();
 
     for name in ["grace", "nobody"] {
-        let ran = grace.run(&format!("forgot-password {name}")).done();
+        let ran = grace.run(&format!("account forgot-password {name}")).done();
         assert!(ran.stderr.starts_with("If the account exists"), "{}", ran.stderr);
     }
     let link = link_in(&emails.recv_timeout(Duration::from_secs(30)).unwrap());
     let secret = link.rsplit('#').next().unwrap();
-    use_link(&grace, &["reset-password"], secret, "another good password").done();
-    grace.run("whoami").fails(4, "login");
+    use_link(&grace, &["account", "reset-password"], secret, "another good password").done();
+    grace.run("account whoami").fails(4, "login");
     grace.run_with(&["login", "grace", "--password-stdin"], "another good password").done();
-    use_link(&grace, &["reset-password"], secret, "another good password").fails(1, "this link is not valid");
+    use_link(&grace, &["account", "reset-password"], secret, "another good password")
+        .fails(1, "this link is not valid");
     let sent = "Sent grace a link to choose a new password.\n";
     ada.run("user reset-link grace").is(0, "", sent);
-    grace.run("whoami").fails(4, "login");
+    grace.run("account whoami").fails(4, "login");
     let link = link_in(&emails.recv_timeout(Duration::from_secs(30)).unwrap());
     assert!(link.starts_with("https://charter.example/reset-password#chr_"), "{link}");
-    use_link(&grace, &["reset-password"], &link, PASSWORD).done();
+    use_link(&grace, &["account", "reset-password"], &link, PASSWORD).done();
     grace.run_with(&["login", "grace", "--password-stdin"], PASSWORD).done();
     ada.run("user reset-link ada").fails(5, "shown only to another user who is trusted");
     assert!(emails.try_recv().is_err(), "no other e-mail is sent");
@@ -121,21 +122,21 @@ fn link_is_printed_once_without_mail() {
     let ran = ada.run("user invite grace --email grace@example.org").done();
     let secret = ran.stdout.trim().to_owned();
     assert!(secret.starts_with("chi_") && ran.stderr.contains("It is shown once"), "{ran:?}");
-    use_link(&grace, &["invitation", "accept", "--name", "Grace"], &secret, PASSWORD).done();
-    grace.run("forgot-password grace").fails(5, "ask an administrator for a new password");
+    use_link(&grace, &["user", "invitation", "accept", "--name", "Grace"], &secret, PASSWORD).done();
+    grace.run("account forgot-password grace").fails(5, "ask an administrator for a new password");
     ada.run("user invite bob").done();
-    let waiting = ada.run("invitation ls").done().stdout;
+    let waiting = ada.run("user invitation ls").done().stdout;
     assert!(waiting.starts_with("USERNAME  UNTIL") && waiting.contains("bob"), "{waiting}");
     let ran = ada.run("user reset-link grace").done();
     let secret = ran.stdout.trim();
     assert!(secret.starts_with("chr_") && ran.stderr.contains("`charter account reset-password`"), "{ran:?}");
-    use_link(&grace, &["reset-password"], secret, "another good password").done();
-    ada.run("invitation withdraw bob").fails(2, "--yes");
-    ada.run("invitation withdraw bob --yes").done();
+    use_link(&grace, &["account", "reset-password"], secret, "another good password").done();
+    ada.run("user invitation withdraw bob").fails(2, "--yes");
+    ada.run("user invitation withdraw bob --yes").done();
     ada.run("user create robot --kind service").done();
-    let token = ada.run("token create nightly --for robot --only core.user.read").done().stdout;
+    let token = ada.run("account token create nightly --for robot --only core.user.read").done().stdout;
     assert!(token.starts_with("cht_"));
-    ada.run("token ls --for robot -o name").done();
+    ada.run("account token ls --for robot -o name").done();
 }
 
 #[test]

@@ -29,7 +29,7 @@ impl TestStore<'_> {
 
 /// Returns what must not change: the head, its hash and the state.
 fn log_identity(home: &Home, store: &TestStore<'_>) -> serde_json::Value {
-    store.run(home, "replay verify -o json").done().json()
+    store.run(home, "system replay verify -o json").done().json()
 }
 
 /// Fills an installation, and returns a token of its administrator.
@@ -41,13 +41,15 @@ fn fill(store: &TestStore<'_>) -> String {
     // The initial password is only valid for one sign-in.
     let grace = Home::at(&server);
     grace.run_with(&["login", "grace", "--password-stdin"], PASSWORD).done();
-    grace.run_with(&["password", "--password-stdin"], &format!("{PASSWORD}\n{OWN_PASSWORD}\n")).done();
+    grace
+        .run_with(&["account", "password", "--password-stdin"], &format!("{PASSWORD}\n{OWN_PASSWORD}\n"))
+        .done();
     assert_eq!(
-        grace.run("whoami -o json").done().json()["user"]["username"],
+        grace.run("account whoami -o json").done().json()["user"]["username"],
         "grace",
         "the session is still valid"
     );
-    let token = ada.run("token create moving --until 30d").done().stdout.trim().to_owned();
+    let token = ada.run("account token create moving --until 30d").done().stdout.trim().to_owned();
     assert_eq!(server.stop("-TERM"), 0);
     token
 }
@@ -70,9 +72,9 @@ fn move_installation(home: &Home, from: &TestStore<'_>, to: &TestStore<'_>, name
     let secrets = home.path(&format!("{name}.secrets"));
     let log = log.display();
     let secrets = secrets.display();
-    from.run(home, &format!("replay export --out {log} --secrets {secrets}")).done();
-    to.run(home, &format!("replay import {log} --secrets {secrets}")).done();
-    let again = to.run(home, &format!("replay import {log} --secrets {secrets}")).done();
+    from.run(home, &format!("system replay export --out {log} --secrets {secrets}")).done();
+    to.run(home, &format!("system replay import {log} --secrets {secrets}")).done();
+    let again = to.run(home, &format!("system replay import {log} --secrets {secrets}")).done();
     assert!(again.stderr.contains("already imported"), "{again:?}");
     assert_eq!(log_identity(home, from), log_identity(home, to));
     let left = std::fs::metadata(to.data.join("charter.db-wal")).map_or(0, |file| file.len());
@@ -105,10 +107,10 @@ fn import_over_another_log_is_refused() {
     assert_eq!(second.serve().stop("-TERM"), 0);
     let before = log_identity(&home, &second);
     let log = home.path("log.ndjson").display().to_string();
-    first.run(&home, &format!("replay export --out {log}")).done();
-    second.run(&home, &format!("replay import {log}")).fails(5, "the file is of log ");
+    first.run(&home, &format!("system replay export --out {log}")).done();
+    second.run(&home, &format!("system replay import {log}")).fails(5, "the file is of log ");
     assert_eq!(log_identity(&home, &second), before);
-    first.run(&home, &format!("replay export --out {log}")).fails(1, "can't create `");
+    first.run(&home, &format!("system replay export --out {log}")).fails(1, "can't create `");
 }
 
 #[test]
@@ -119,7 +121,7 @@ fn secrets_export_needs_stopped_server_and_new_private_file() {
     let folders = [(); 2].map(|()| tempfile::tempdir().unwrap());
     let secrets = home.path("secrets");
     let export =
-        format!("replay export --out {} --secrets {}", home.path("log").display(), secrets.display());
+        format!("system replay export --out {} --secrets {}", home.path("log").display(), secrets.display());
     for (store, message) in [
         (TestStore { variables: vec![], data: folders[0].path() }, "is in use by another server"),
         (
@@ -134,7 +136,7 @@ fn secrets_export_needs_stopped_server_and_new_private_file() {
         assert_eq!(server.stop("-TERM"), 0);
     }
     let first = TestStore { variables: vec![], data: folders[0].path() };
-    first.run(&home, "replay export --secrets -").fails(2, "never to stdout");
+    first.run(&home, "system replay export --secrets -").fails(2, "never to stdout");
     let ran = first.run(&home, &export).done();
     assert!(ran.stderr.contains("destroy it after the import"), "{ran:?}");
     #[cfg(unix)]
@@ -153,7 +155,7 @@ fn refused_import_creates_nothing() {
     let second = TestStore { variables: vec![], data: &new };
     let token = fill(&first);
     let [log, secrets, bad] = ["log", "secrets", "bad"].map(|name| home.path(name).display().to_string());
-    first.run(&home, &format!("replay export --out {log} --secrets {secrets}")).done();
+    first.run(&home, &format!("system replay export --out {log} --secrets {secrets}")).done();
     let text = std::fs::read_to_string(&log).unwrap();
     let lines: Vec<&str> = text.split_inclusive('\n').collect();
     let ends_command = |line: &&str| {
@@ -169,24 +171,24 @@ fn refused_import_creates_nothing() {
         (text.replacen("minecraft", "minecrafT", 1), "is not an unchanged export: line ".to_owned()),
     ] {
         std::fs::write(&bad, cut).unwrap();
-        let ran = second.run(&home, &format!("replay import {bad} --secrets {secrets}"));
+        let ran = second.run(&home, &format!("system replay import {bad} --secrets {secrets}"));
         ran.fails(1, &message);
         assert!(ran.stderr.contains("nothing was written"), "{ran:?}");
         assert!(!new.exists(), "{ran:?}");
-        let verified = second.run(&home, &format!("replay verify --file {bad} -o json"));
+        let verified = second.run(&home, &format!("system replay verify --file {bad} -o json"));
         assert!(verified.code == 2, "`--data` is given too: {verified:?}");
-        let verified = home.run(&format!("replay verify --file {bad} -o json"));
+        let verified = home.run(&format!("system replay verify --file {bad} -o json"));
         assert_eq!((verified.code, &verified.json()["sound"]), (1, &false.into()), "{verified:?}");
         assert!(verified.json()["line"].is_u64() && verified.json()["offset"].is_u64(), "{verified:?}");
-        let read = home.run(&format!("replay inventory --file {bad}"));
+        let read = home.run(&format!("system replay inventory --file {bad}"));
         read.fails(1, message.rsplit(": ").next().unwrap());
         assert!(!read.stderr.contains("continues"), "{read:?}");
     }
     let whole = std::fs::read_to_string(&secrets).unwrap();
     std::fs::write(&bad, whole.split_inclusive('\n').take(2).collect::<String>()).unwrap();
-    second.run(&home, &format!("replay import {log} --secrets {bad}")).fails(1, "the file was cut");
+    second.run(&home, &format!("system replay import {log} --secrets {bad}")).fails(1, "the file was cut");
     assert!(!new.exists());
-    let args = ["replay", "import", "-", "--secrets", &secrets, "--data"];
+    let args = ["system", "replay", "import", "-", "--secrets", &secrets, "--data"];
     finish(home.command().args(args).arg(&new), &text).done();
     assert_usable(&second, &token);
 }
@@ -201,10 +203,10 @@ fn import_without_secrets_warns_and_takes_them_later() {
     let secrets = home.path("secrets");
     let log = log.display();
     let secrets = secrets.display();
-    first.run(&home, &format!("replay export --out {log} --secrets {secrets}")).done();
-    let ran = second.run(&home, &format!("replay import {log}")).done();
+    first.run(&home, &format!("system replay export --out {log} --secrets {secrets}")).done();
+    let ran = second.run(&home, &format!("system replay import {log}")).done();
     assert!(ran.stderr.contains("stay encrypted, and no user can sign in"), "{ran:?}");
-    second.run(&home, &format!("replay import {log} --secrets {secrets}")).done();
+    second.run(&home, &format!("system replay import {log} --secrets {secrets}")).done();
     assert_usable(&second, &token);
 }
 
@@ -215,9 +217,9 @@ fn export_from_running_server_imports_unchanged() {
     let [first, second] = [0, 1].map(|n| TestStore { variables: vec![], data: folders[n].path() });
     let server = first.serve();
     server.set_up().run("demo").done();
-    let exported = first.run(&home, "replay export").done();
+    let exported = first.run(&home, "system replay export").done();
     assert!(!exported.stdout.contains("argon2") && exported.stderr.contains("`--secrets` also exports"));
-    let import = ["replay", "import", "-", "--data", second.data.to_str().unwrap()];
+    let import = ["system", "replay", "import", "-", "--data", second.data.to_str().unwrap()];
     home.run_with(&import, &exported.stdout).done();
     assert_eq!(log_identity(&home, &first), log_identity(&home, &second));
     assert_eq!(server.stop("-TERM"), 0);
@@ -229,9 +231,9 @@ fn killed_import_continues_when_repeated() {
     let home = Home::new();
     home.run("bench gen --size X --out log").done();
     let database = Database::fresh("move").unwrap();
-    home.run_in(&database_variables(&database), "migrate").done();
+    home.run_in(&database_variables(&database), "system migrate").done();
     let from = TestStore { variables: vec![], data: &home.path("log") };
-    from.run(&home, "replay export --out events").done();
+    from.run(&home, "system replay export --out events").done();
     for store in [
         TestStore { variables: database_variables(&database).to_vec(), data: &home.path("of-database") },
         TestStore { variables: vec![], data: &home.path("copy") },
@@ -239,14 +241,14 @@ fn killed_import_continues_when_repeated() {
         for milliseconds in [20, 60, 180, 400] {
             let mut import = home.command();
             import.envs(store.variables.iter().copied());
-            import.args(["replay", "import", "events", "--data"]).arg(store.data);
+            import.args(["system", "replay", "import", "events", "--data"]).arg(store.data);
             let mut child = import.stderr(Stdio::null()).stdout(Stdio::null()).spawn().unwrap();
             std::thread::sleep(Duration::from_millis(milliseconds));
             // It is an error if the process had already ended.
             drop(child.kill());
             child.wait().unwrap();
         }
-        store.run(&home, "replay import events").done();
+        store.run(&home, "system replay import events").done();
         assert_eq!(log_identity(&home, &from), log_identity(&home, &store));
     }
 }

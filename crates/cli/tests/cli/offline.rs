@@ -15,21 +15,21 @@ checks: [{user: alice, permission: minecraft.server.restart, on: 'server:s1', ex
 fn scenario_that_holds_exits_0_with_counts() {
     let home = Home::new();
     let file = home.file("holds.yaml", HOLDS);
-    home.run(&format!("test {file}")).is(0, "", "1 scenario, 1 expectation: all passed.\n");
+    home.run(&format!("application test {file}")).is(0, "", "1 scenario, 1 expectation: all passed.\n");
 }
 
 #[test]
 fn scenario_that_differs_exits_1_with_both_results() {
     let home = Home::new();
     let file = home.file("differs.yaml", &HOLDS.replace("expect: allow", "expect: deny"));
-    let ran = home.run(&format!("test {file}"));
+    let ran = home.run(&format!("application test {file}"));
     ran.fails(1, "1 scenario, 1 expectation: 1 failed");
     assert!(
         ran.stdout.contains("expected  deny") && ran.stdout.contains("got       allow"),
         "{}",
         ran.stdout
     );
-    let rows = home.run(&format!("test -o json {file}")).json();
+    let rows = home.run(&format!("application test -o json {file}")).json();
     assert_eq!(rows[0]["outcome"], "differs");
 }
 
@@ -37,13 +37,14 @@ fn scenario_that_differs_exits_1_with_both_results() {
 fn refused_scenario_file_exits_2_with_location() {
     let home = Home::new();
     let unknown_user = home.file("refused.yaml", &HOLDS.replace("user:alice", "user:bob"));
-    let ran = home.run(&format!("test {unknown_user}"));
+    let ran = home.run(&format!("application test {unknown_user}"));
     ran.fails(2, "1 invalid");
     assert!(ran.stdout.contains("refused.yaml:") && ran.stdout.contains("grants[0]"), "{}", ran.stdout);
-    home.run("test nothing-there.yaml").fails(2, "1 invalid");
-    home.run("test Cargo.toml").fails(2, "1 invalid");
+    home.run("application test nothing-there.yaml").fails(2, "1 invalid");
+    home.run("application test Cargo.toml").fails(2, "1 invalid");
     let fine = home.file("fine.yaml", HOLDS);
-    home.run(&format!("test {fine} nothing-there.yaml")).fails(2, "1 scenario, 1 expectation: 1 invalid");
+    home.run(&format!("application test {fine} nothing-there.yaml"))
+        .fails(2, "1 scenario, 1 expectation: 1 invalid");
 }
 
 #[test]
@@ -102,36 +103,36 @@ fn invalid_arguments_exit_2() {
 #[test]
 fn unreachable_server_is_one_line_and_a_hint() {
     let home = Home { server: Some("http://127.0.0.1:1".to_owned()), ..Home::new() };
-    let ran = home.run("whoami");
+    let ran = home.run("account whoami");
     ran.fails(1, "error: can't reach http://127.0.0.1:1: ");
     assert!(ran.stderr.contains("\nhint: `charter serve` starts a server"), "{}", ran.stderr);
     assert_eq!(ran.stderr.lines().count(), 2, "{}", ran.stderr);
     let home = Home { server: Some("ftp://x".to_owned()), ..home };
-    home.run("whoami").fails(2, "`ftp://x` is not the URL of a server");
+    home.run("account whoami").fails(2, "`ftp://x` is not the URL of a server");
 }
 
 #[test]
 fn contexts_are_created_selected_and_removed() {
     let home = Home::new();
-    home.run("context ls -o json").is(0, "[]\n", "");
-    home.run("context create eu http://127.0.0.1:7401").done();
-    home.run("context create us http://127.0.0.1:7402").done();
-    home.run("context create us http://127.0.0.1:7403").fails(5, "the context `us` already exists");
-    home.run("context use us").is(0, "", "The current context is us.\n");
-    home.run("context ls -o name").is(0, "eu\nus\n", "");
-    home.run("context get").is(
+    home.run("account context ls -o json").is(0, "[]\n", "");
+    home.run("account context create eu http://127.0.0.1:7401").done();
+    home.run("account context create us http://127.0.0.1:7402").done();
+    home.run("account context create us http://127.0.0.1:7403").fails(5, "the context `us` already exists");
+    home.run("account context use us").is(0, "", "The current context is us.\n");
+    home.run("account context ls -o name").is(0, "eu\nus\n", "");
+    home.run("account context get").is(
         0,
         "name       us\ncurrent    yes\nserver     http://127.0.0.1:7402\nuser       -\nexpires    -\nsigned in  no\n",
         "",
     );
-    home.run("context use asia").is(
+    home.run("account context use asia").is(
         1,
         "",
         "error: there is no context `asia`\nhint: `charter account context ls` lists them\n",
     );
-    home.run("context rm us").done();
-    home.run("context ls -o name").is(0, "eu\n", "");
-    home.run("--context asia whoami").fails(1, "there is no context `asia`");
+    home.run("account context rm us").done();
+    home.run("account context ls -o name").is(0, "eu\n", "");
+    home.run("--context asia account whoami").fails(1, "there is no context `asia`");
 }
 
 #[test]
@@ -186,7 +187,7 @@ fn server_with_response(head: &str, body: Vec<u8>) -> (String, std::thread::Join
 fn too_large_response_is_an_error() {
     let (url, server) = server_with_response("", vec![b' '; 65 * 1024 * 1024]);
     let home = Home { server: Some(url), ..Home::new() };
-    home.run("servers -o json").fails(1, "is larger than 64 MiB");
+    home.run("system servers -o json").fails(1, "is larger than 64 MiB");
     server.join().unwrap();
 }
 
@@ -204,7 +205,7 @@ fn program_alone_prints_help() {
 fn stale_response_prints_one_notice() {
     let (url, server) = server_with_response("Policy-Stale: 9\r\n", b"{\"items\":[]}".to_vec());
     let home = Home { server: Some(url), ..Home::new() };
-    let ran = home.run("servers -o json -q");
+    let ran = home.run("system servers -o json -q");
     ran.is(0, "[]\n", "The server can't reach its database. This answer is 9 seconds old.\n");
     server.join().unwrap();
 }
@@ -213,7 +214,7 @@ fn stale_response_prints_one_notice() {
 fn empty_variables_count_as_unset() {
     let home = Home::new();
     let empty = ["CHARTER_DATA", "CHARTER_DATABASE_URL", "CHARTER_NATS_URL", "CHARTER_NATS_CREDENTIALS"];
-    let ran = home.run_in(&empty.map(|name| (name, "")), "doctor");
+    let ran = home.run_in(&empty.map(|name| (name, "")), "system doctor");
     ran.fails(1, "there is no data folder `").fails(1, "share/charter`");
     home.run_in(&[("CHARTER_TOKEN_FILE", "")], "version").done();
 }
@@ -221,7 +222,7 @@ fn empty_variables_count_as_unset() {
 #[test]
 fn missing_data_folder_is_named() {
     let home = Home::new();
-    for verb in ["doctor", "verify"] {
+    for verb in ["system doctor", "system verify"] {
         home.run(&format!("{verb} --data nowhere")).is(
             1,
             "",

@@ -46,9 +46,12 @@ fn serve(commands: impl Iterator<Item = Recorded>) -> (Server, Home) {
         append.commit().await.unwrap();
         store.close().await;
     });
-    home.run_with(&["recover-admin", "--username", "ada", "--password-stdin", "--data", "data"], PASSWORD)
-        .done();
-    home.run("replay export --data data --out log.jsonl").done();
+    home.run_with(
+        &["system", "recover-admin", "--username", "ada", "--password-stdin", "--data", "data"],
+        PASSWORD,
+    )
+    .done();
+    home.run("system replay export --data data --out log.jsonl").done();
     let server = Server::start(&home.path("data"));
     home.server = Some(server.url.clone());
     home.run_with(&["login", "ada", "--password-stdin"], PASSWORD).done();
@@ -132,7 +135,7 @@ fn commands_for(timeline: &Timeline, asked: &Question) -> [String; 2] {
     let rest =
         format!("{object} --from {} --to {} {contents} {every_place}", asked.span.start, asked.span.end);
     let permission = asked.permission.as_ref().map(|key| format!("--permission {key}")).unwrap_or_default();
-    let offline = format!("replay periods --file log.jsonl {permission} --object {rest}");
+    let offline = format!("system replay periods --file log.jsonl {permission} --object {rest}");
     match asked.user {
         Some(user) => [format!("what {user} {rest} {permission}"), format!("{offline} --user {user}")],
         None => [format!("who {} {rest}", asked.permission.as_ref().unwrap()), offline],
@@ -229,7 +232,7 @@ fn all_eight_readers_of_march_are_listed_with_who_began_and_ended_their_access()
     for command in [
         format!("who {READ} {object} --from 2026-03-01 --to 2026-03-31"),
         format!(
-            "replay periods --file log.jsonl --permission {READ} --object {object} --from 2026-03-01 \
+            "system replay periods --file log.jsonl --permission {READ} --object {object} --from 2026-03-01 \
                  --to 2026-04-01T00:00:00Z"
         ),
     ] {
@@ -243,7 +246,7 @@ fn all_eight_readers_of_march_are_listed_with_who_began_and_ended_their_access()
                     name(&row[&format!("{end}_by")])
                 )
             };
-            format!("{}: {}, {}", name(&row["user"]), end("began"), end("ended").trim())
+            format!("{}: {}, {}", name(&row["name"]), end("began"), end("ended").trim())
         };
         let expected = [
             "ann: 2026-02-01 grant.issued issuer, -",
@@ -300,7 +303,7 @@ fn backed_up() -> Home {
     let server = Server::start(&home.path("data"));
     home.file("checkpoint", &server.set_up().run("audit log checkpoint").done().stdout);
     assert_eq!(server.stop("-TERM"), 0);
-    home.run("backup --offline --data data").done();
+    home.run("system backup --offline --data data").done();
     for path in std::fs::read_dir(home.path("data/backups")).unwrap().map(|entry| entry.unwrap().path()) {
         if let Some(ending) = path.extension() {
             std::fs::copy(&path, home.folder.path().join(ending)).unwrap();
@@ -312,10 +315,10 @@ fn backed_up() -> Home {
 #[test]
 fn time_between_a_backup_and_its_restore_is_unknown() {
     let mut home = backed_up();
-    let lost = home.run("replay as-of 0s --data data -o json").done().json()["at"].take();
+    let lost = home.run("system replay as-of 0s --data data -o json").done().json()["at"].take();
     let lost = lost.as_str().unwrap();
-    home.run("restore backup --keys keys --keep-passwords --data restored").done();
-    home.run(&format!("replay as-of {lost} --data restored")).fails(1, "is unknown");
+    home.run("system restore backup --keys keys --keep-passwords --data restored").done();
+    home.run(&format!("system replay as-of {lost} --data restored")).fails(1, "is unknown");
     let server = Server::start(&home.path("restored"));
     home.server = Some(server.url.clone());
     home.run_with(&["login", "ada", "--password-stdin"], PASSWORD).done();
@@ -342,33 +345,33 @@ fn time_of_an_accepted_loss_is_unknown() {
     let restart = || assert_eq!(Server::start(&home.path("data")).stop("-TERM"), 0);
     restart();
     std::fs::copy(home.path("data/charter.db"), home.path("older.db")).unwrap();
-    home.run("backup --offline --data data").done();
-    let lost = home.run("replay as-of 0s --data data -o json").done().json()["at"].take();
+    home.run("system backup --offline --data data").done();
+    let lost = home.run("system replay as-of 0s --data data -o json").done().json()["at"].take();
     let lost = lost.as_str().unwrap();
     restart();
     std::fs::copy(home.path("older.db"), home.path("data/charter.db")).unwrap();
-    let loss = home.run("accept-loss --data data -o json").json();
-    home.run(&format!("accept-loss {}-{} --data data", loss["first"], loss["last"])).done();
+    let loss = home.run("system accept-loss --data data -o json").json();
+    home.run(&format!("system accept-loss {}-{} --data data", loss["first"], loss["last"])).done();
     let server = Server::start(&home.path("data"));
     home.server = Some(server.url.clone());
     home.run_with(&["login", "ada", "--password-stdin"], PASSWORD).done();
 
-    home.run("replay export --data data --out export").done();
-    home.run("replay verify --file export").done();
+    home.run("system replay export --data data --out export").done();
+    home.run("system replay verify --file export").done();
     home.run("audit log export --out fetched").done();
-    home.run("replay import export --data imported").done();
-    home.run("replay export --data data --out ocsf --format ocsf").fails(0, "is unknown");
+    home.run("system replay import export --data imported").done();
+    home.run("system replay export --data data --out ocsf --format ocsf").fails(0, "is unknown");
 
     for instant in [
         "check ada core.user.read --as-of",
-        "replay as-of --data data",
-        "replay as-of --file export",
-        "replay as-of --file fetched",
-        "replay as-of --data imported",
+        "system replay as-of --data data",
+        "system replay as-of --file export",
+        "system replay as-of --file fetched",
+        "system replay as-of --data imported",
     ] {
         home.run(&format!("{instant} {lost}")).fails(1, "is unknown");
     }
-    for period in ["what ada", "replay periods --user ada --data data"] {
+    for period in ["what ada", "system replay periods --user ada --data data"] {
         let answer = home.run(&format!("{period} --from {lost} -o json"));
         let answer = answer.fails(0, "is unknown, because events were lost").json();
         let end = answer["unknown"][0]["to"].as_str().unwrap();
@@ -379,10 +382,10 @@ fn time_of_an_accepted_loss_is_unknown() {
 #[test]
 fn backup_is_verified_against_a_checkpoint_without_a_restore() {
     let home = backed_up();
-    let verified = home.run("replay verify --file backup --checkpoint checkpoint").done();
+    let verified = home.run("system replay verify --file backup --checkpoint checkpoint").done();
     assert!(verified.stdout.contains("match the checkpoint"), "{verified:?}");
     home.file("edited", &std::fs::read_to_string(home.path("backup")).unwrap().replace("Viewer", "Vieweq"));
-    let refused = home.run("replay verify --file edited -o json");
+    let refused = home.run("system replay verify --file edited -o json");
     assert_eq!(refused.fails(1, "the backup can't be used").json()["sound"], false);
 }
 
@@ -392,10 +395,12 @@ fn offline_answers_have_names_where_the_keys_are_at_hand() {
     for (source, name) in
         [("--data data", Some("ada")), ("--file backup --keys keys", Some("ada")), ("--file backup", None)]
     {
-        let allowed =
-            home.run(&format!("replay as-of 0s --permission core.user.read {source} -o json")).done().json();
+        let allowed = home
+            .run(&format!("system replay as-of 0s --permission core.user.read {source} -o json"))
+            .done()
+            .json();
         assert_eq!(allowed[0]["username"].as_str(), name, "{source}");
-        let periods = items(&home, &format!("replay periods --user ada --from 0 {source}"));
+        let periods = items(&home, &format!("system replay periods --user ada --from 0 {source}"));
         assert_eq!(periods[0].user.username.as_deref(), name, "{source}");
     }
 }
@@ -403,11 +408,12 @@ fn offline_answers_have_names_where_the_keys_are_at_hand() {
 #[test]
 fn time_after_the_end_of_a_file_is_unknown() {
     let home = backed_up();
-    home.run("replay export --data data --out log.jsonl").done();
+    home.run("system replay export --data data --out log.jsonl").done();
     for file in ["backup", "log.jsonl"] {
         let question = format!("--permission core.user.read --file {file}");
-        home.run(&format!("replay as-of 0s {question} -q")).fails(0, "is unknown, because the file ends");
-        let later = home.run(&format!("replay periods --from 0s {question} -o json"));
+        home.run(&format!("system replay as-of 0s {question} -q"))
+            .fails(0, "is unknown, because the file ends");
+        let later = home.run(&format!("system replay periods --from 0s {question} -o json"));
         let answer = later.fails(0, "is unknown, because the file ends").json();
         assert_eq!(answer["items"], serde_json::json!([]));
         assert_eq!(answer["complete"], false);

@@ -67,7 +67,7 @@ fn every_variable_is_documented() {
     let pages = ["docs/reference/configuration.md", "docs/reference/command-line.md"];
     let documents = pages.map(|page| fs::read_to_string(format!("{ROOT}/{page}")).unwrap()).concat();
     let help = Home::new();
-    for verb in ["", "serve", "setup", "migrate", "doctor", "follow"] {
+    for verb in ["", "serve", "setup", "system migrate", "system doctor", "follow"] {
         let text = help
             .run_with(&[verb, "--help"].into_iter().filter(|a| !a.is_empty()).collect::<Vec<_>>(), "")
             .stdout;

@@ -49,7 +49,7 @@ fn assert_statuses_as_in_directory(ada: &Home, count: usize) {
 
 /// Asserts that other forms of the last export say the same.
 fn assert_nothing_changes(ada: &Home, files: &[&str], group_options: &str) {
-    let head = || ada.run("log show -o json").done().json()["head"].clone();
+    let head = || ada.run("audit log show -o json").done().json()["head"].clone();
     let before = head();
     for file in files {
         let users = ada.run(&format!("import users {file} --update -o json")).done();

@@ -16,9 +16,11 @@ object_types:
 fn set_up_with_catalog(server: &Server) -> Home {
     let ada = server.set_up();
     let catalog = ada.file("game.yaml", CATALOG);
-    for command in
-        [format!("catalog apply {catalog}").as_str(), "folder create eu", "object create server:s1 --in eu"]
-    {
+    for command in [
+        format!("application catalog apply {catalog}").as_str(),
+        "object folder create eu",
+        "object create server:s1 --in eu",
+    ] {
         ada.run(command).done();
     }
     ada
@@ -37,7 +39,7 @@ fn every_outcome_is(ran: &RunResult, outcome: &str) -> bool {
 }
 
 fn offset(home: &Home) -> Value {
-    home.run("log show -o json").json()["head"].clone()
+    home.run("audit log show -o json").json()["head"].clone()
 }
 
 #[test]
@@ -60,7 +62,7 @@ fn repeated_import_changes_nothing() {
     let grants = ada.file("grants.csv", grants);
 
     let before = offset(&ada);
-    let dry = ada.run(&format!("import users {users} --dry-run -o json"));
+    let dry = ada.run(&format!("import users {users} --preview -o json"));
     assert!(every_outcome_is(&dry, "created"), "{dry:?}");
     assert!(dry.stderr.contains("users: 2 created (dry run: nothing was changed)."), "{dry:?}");
     assert_eq!(offset(&ada), before, "a dry run wrote something");
@@ -222,7 +224,7 @@ fn review_hides_what_caller_may_not_see_and_says_so() {
     ada.run_with(&["user", "reset-password", "bob", "--password-stdin"], crate::support::PASSWORD).done();
     let bob = Home::at(&server);
     bob.run_with(&["login", "bob", "--password-stdin"], crate::support::PASSWORD).done();
-    bob.run("token create laptop --until 7d -q").done();
+    bob.run("account token create laptop --until 7d -q").done();
     let own = bob.run("what me --all -o json").done().json();
     assert_eq!(own["tokens"][0]["name"], "laptop");
     assert_eq!(own["owned"][0]["external_id"], "s2");
@@ -279,7 +281,7 @@ fn readers_review_says_first_what_may_be_missing_and_reveals_none_of_it() {
     ada.run("user create bob").done();
     let without_access = review_text(&vera, "bob");
     for command in [
-        "folder create vault",
+        "object folder create vault",
         "grant allow bob -p core.folder.read --on folder:vault",
         "object inherit folder:vault off",
     ] {
@@ -338,7 +340,7 @@ fn review_lists_tokens_for_a_caller_who_may_list_them() {
     let server = Server::start(data.path());
     let ada = server.set_up();
     let vera = reviewer(&server, &ada, "--role viewer");
-    vera.run("token create laptop --until 7d -q").done();
+    vera.run("account token create laptop --until 7d -q").done();
     let text = review_text(&ada, "vera");
     assert_has_lines(&text, &["API tokens: 1"]);
     assert!(!text.iter().any(|line| line.starts_with("Not included")), "{text:#?}");
@@ -352,7 +354,7 @@ fn own_review_says_that_a_limited_token_hides_permissions() {
     let data = tempfile::tempdir().unwrap();
     let server = Server::start(data.path());
     let ada = set_up_with_catalog(&server);
-    let secret = ada.run("token create narrow --only core.* -q").done().stdout;
+    let secret = ada.run("account token create narrow --only core.* -q").done().stdout;
     let text = ada.run_in(&[("CHARTER_TOKEN", secret.trim())], "what me --all").done().stdout;
     assert!(text.contains("  permissions that your token does not allow\n"), "{text}");
     assert!(text.contains("\nResulting permissions: may be incomplete\n"), "{text}");

@@ -28,9 +28,9 @@ fn unusable_database_is_one_line() {
         (format!("{}_not", database.server_url), "there is no database `"),
         (format!("postgres://{address}"), "the address contains no role"),
         (format!("{user}@{address}"), "the address contains none"),
-        (database.server_url.clone(), "run `charter migrate` first"),
+        (database.server_url.clone(), "run `charter system migrate` first"),
     ] {
-        for verb in ["serve --listen 127.0.0.1:0 --log warn", "doctor", "verify"] {
+        for verb in ["serve --listen 127.0.0.1:0 --log warn", "system doctor", "system verify"] {
             fails_in_one_line(&home.run_in(&[("CHARTER_DATABASE_URL", &url)], verb), message);
         }
     }
@@ -38,8 +38,8 @@ fn unusable_database_is_one_line() {
 
 #[test]
 fn unescaped_password_gets_a_hint() {
-    let ran =
-        Home::new().run_in(&[("CHARTER_DATABASE_URL", "postgres://ann:hunter2/x@db/charter")], "doctor");
+    let ran = Home::new()
+        .run_in(&[("CHARTER_DATABASE_URL", "postgres://ann:hunter2/x@db/charter")], "system doctor");
     fails_in_one_line(&ran, "`/` as `%2F`");
 }
 
@@ -59,11 +59,11 @@ fn silent_nats_port_does_not_delay_start() {
 fn missing_privilege_is_named() {
     let home = Home::new();
     let database = Database::fresh("cli").unwrap();
-    home.run_in(&database_variables(&database), "migrate").done();
+    home.run_in(&database_variables(&database), "system migrate").done();
     database.sql(&format!("REVOKE INSERT ON log.events FROM {}", database.server_role)).unwrap();
     let ran = home.run_in(&[("CHARTER_DATABASE_URL", &database.server_url)], "serve --listen 127.0.0.1:0");
     fails_in_one_line(&ran, "INSERT");
-    let doctor = home.run_in(&[("CHARTER_DATABASE_URL", &database.server_url)], "doctor");
+    let doctor = home.run_in(&[("CHARTER_DATABASE_URL", &database.server_url)], "system doctor");
     doctor.fails(1, "1 of ");
     assert!(doctor.stdout.contains("WRONG") && doctor.stdout.contains("INSERT"), "{doctor:?}");
 }
@@ -107,7 +107,15 @@ fn help_shows_no_password() {
     let home = Home::new();
     let url = "postgres://ann:hunter2@db/charter";
     let secret = [("CHARTER_DATABASE_URL", url), ("CHARTER_MIGRATION_URL", url), ("CHARTER_NATS_URL", url)];
-    for verb in ["serve", "migrate", "doctor", "verify", "recover-admin", "replay export", "replay import"] {
+    for verb in [
+        "serve",
+        "system migrate",
+        "system doctor",
+        "system verify",
+        "system recover-admin",
+        "system replay export",
+        "system replay import",
+    ] {
         let ran = home.run_in(&secret, &format!("{verb} --help")).done();
         assert!(!ran.stdout.contains("hunter2") && ran.stdout.contains("CHARTER_DATABASE_URL"), "{ran:?}");
     }

@@ -220,7 +220,7 @@ fn what_is_exported_is_imported_unchanged_into_another_installation() {
     let [first, second] = [Terminal::new(), Terminal::new()];
     let export = "charter export users; charter export groups";
     let setup = "echo 'correct horse battery staple' | charter -q setup --username ada --password-stdin
-        charter -q folder create eu; charter -q folder make-home eu";
+        charter -q object folder create eu; charter -q object folder make-home eu";
     let fill = r#"set -e
         charter user create jo --name $'Jo\xc2\xa0 Do\xc2\xade' --email +jo@example.net --external-id "X'4a'" \
             --login-name 'jo_example.net#EXT#@example.org'

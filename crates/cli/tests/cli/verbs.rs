@@ -8,7 +8,7 @@ const CATALOG: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/examples/minecraft.y
 fn prepared(data: &std::path::Path) -> (Server, Home) {
     let server = Server::start(data);
     let ada = server.set_up();
-    ada.run(&format!("catalog apply {CATALOG}")).done();
+    ada.run(&format!("application catalog apply {CATALOG}")).done();
     (server, ada)
 }
 
@@ -27,7 +27,7 @@ fn setup_code_creates_first_administrator() {
         home.run_with(&["setup", "--code", code, "--username", "ada", "--password-stdin"], PASSWORD)
     };
 
-    home.run("whoami").fails(4, "hint: `charter setup` creates the first administrator");
+    home.run("account whoami").fails(4, "hint: `charter setup` creates the first administrator");
     home.run_with(&["setup", "--code", &code, "--username", "me", "--password-stdin"], PASSWORD)
         .fails(2, "choose another name");
     home.run_with(&["setup", "--code", &code, "--username", "Ada", "--password-stdin"], PASSWORD)
@@ -43,9 +43,9 @@ fn setup_code_creates_first_administrator() {
     );
     setup(&code).fails(5, "this installation already has an administrator");
 
-    let me = home.run("whoami -o json").json();
+    let me = home.run("account whoami -o json").json();
     assert_eq!((&me["user"]["username"], &me["administrator"]), (&"ada".into(), &true.into()));
-    assert!(home.run("whoami").stdout.contains("platform-wide: `charter what me` lists them"));
+    assert!(home.run("account whoami").stdout.contains("platform-wide: `charter what me` lists them"));
 }
 
 #[test]
@@ -53,29 +53,32 @@ fn sign_in_is_stored_in_context_file() {
     let data = tempfile::tempdir().unwrap();
     let server = Server::start(data.path());
     let home = server.set_up();
-    home.run("session ls -o json").done();
-    home.run("logout").is(0, "", "Signed out.\n");
-    home.run("whoami").fails(4, "login");
-    home.run("logout").is(4, "", "error: you are not signed in\n");
+    home.run("account session ls -o json").done();
+    home.run("account logout").is(0, "", "Signed out.\n");
+    home.run("account whoami").fails(4, "login");
+    home.run("account logout").is(4, "", "error: you are not signed in\n");
     let refused = home.run_with(&["login", "ada", "--password-stdin"], "wrong wrong wrong");
     refused.fails(4, "hint: `charter account forgot-password`");
     assert!(!refused.stderr.contains("`charter login`"), "{refused:?}");
-    home.run("whoami --context nosuch").fails(1, "there is no context `nosuch`");
+    home.run("account whoami --context nosuch").fails(1, "there is no context `nosuch`");
     home.run_with(&["login", "ada", "--password-stdin"], PASSWORD).done();
-    home.run("whoami -o name").is(0, "ada\n", "");
+    home.run("account whoami -o name").is(0, "ada\n", "");
     let contexts = std::fs::read_to_string(home.path(".config/charter/contexts.toml")).unwrap();
     assert!(contexts.contains("chs_"));
     // The secret of one server is never sent to another.
     let other = tempfile::tempdir().unwrap();
     let second = Server::start(other.path());
-    let elsewhere = home.command().env("CHARTER_SERVER", &second.url).arg("whoami").output().unwrap();
+    let elsewhere =
+        home.command().env("CHARTER_SERVER", &second.url).args(["account", "whoami"]).output().unwrap();
     assert_eq!(elsewhere.status.code(), Some(4));
 
-    let changed =
-        home.run_with(&["password", "--password-stdin"], &format!("{PASSWORD}\nanother long password\n"));
+    let changed = home.run_with(
+        &["account", "password", "--password-stdin"],
+        &format!("{PASSWORD}\nanother long password\n"),
+    );
     changed.done();
-    home.run("session end-all --yes").done();
-    home.run("whoami").fails(4, "login");
+    home.run("account session end-all --yes").done();
+    home.run("account whoami").fails(4, "login");
     home.run_with(&["login", "ada", "--password-stdin"], "another long password").done();
 }
 
@@ -84,7 +87,7 @@ fn token_acts_for_its_owner_until_revoked() {
     let data = tempfile::tempdir().unwrap();
     let server = Server::start(data.path());
     let ada = server.set_up();
-    let issued = ada.run("token create ci --until 30d").done();
+    let issued = ada.run("account token create ci --until 30d").done();
     assert_eq!(issued.stderr, "Store this secret: it is shown only once.\n");
     let secret = issued.stdout.trim().to_owned();
     let robot = Home::at(&server);
@@ -92,13 +95,13 @@ fn token_acts_for_its_owner_until_revoked() {
         let mut command = robot.command();
         finish(command.env("CHARTER_TOKEN", &secret).args(args), "")
     };
-    assert_eq!(with_token(&["whoami", "-o", "name"]).stdout, "ada\n");
+    assert_eq!(with_token(&["account", "whoami", "-o", "name"]).stdout, "ada\n");
     let file = robot.file("token", &format!("{secret}\n"));
-    robot.run(&format!("whoami -o name --token-file {file}")).is(0, "ada\n", "");
-    let id = ada.run("token ls -o name").stdout.trim().to_owned();
-    ada.run(&format!("token revoke {id}")).fails(2, "add `--yes`");
-    ada.run(&format!("token revoke {id} --yes")).done();
-    with_token(&["whoami"]).fails(4, "error: ");
+    robot.run(&format!("account whoami -o name --token-file {file}")).is(0, "ada\n", "");
+    let id = ada.run("account token ls -o name").stdout.trim().to_owned();
+    ada.run(&format!("account token revoke {id}")).fails(2, "add `--yes`");
+    ada.run(&format!("account token revoke {id} --yes")).done();
+    with_token(&["account", "whoami"]).fails(4, "error: ");
 }
 
 #[test]
@@ -141,7 +144,7 @@ fn users_are_created_edited_suspended_and_deleted() {
     let removed =
         "bob is suspended, and will be deleted after <time>. `charter user restore bob` cancels this.\n";
     ada.run("user rm bob --yes").is(0, "", removed);
-    bob.run("whoami").fails(4, "error: ");
+    bob.run("account whoami").fails(4, "error: ");
     ada.run("user restore bob").is(0, "", "User bob restored.\n");
     ada.run("user get nobody").fails(1, "error: ");
     ada.run("user suspend ada").fails(5, "(last_administrator)");
@@ -198,8 +201,8 @@ fn objects_are_created_moved_and_transferred() {
     let data = tempfile::tempdir().unwrap();
     let (_server, ada) = prepared(data.path());
     ada.run("user create bob").done();
-    ada.run("folder create eu --name Europe").is(0, "", "Object folder:eu created.\n");
-    ada.run("folder create inner --in eu").done();
+    ada.run("object folder create eu --name Europe").is(0, "", "Object folder:eu created.\n");
+    ada.run("object folder create inner --in eu").done();
     ada.run("object create server:s1 --in folder:inner").is(0, "", "Object server:s1 created.\n");
     ada.run("object create server:s1").fails(5, "error: ");
     ada.run("object create server").fails(2, "`--name` is missing");
@@ -218,9 +221,9 @@ fn objects_are_created_moved_and_transferred() {
     );
     assert!(ada.run("object access server:s1").stdout.contains("user:bob"), "the owner grant is shown");
     ada.run("object get s1").fails(2, "`s1` is not the name of an object");
-    ada.run("folder rm eu --yes").fails(5, "(not_empty)");
-    ada.run("folder rm inner --yes").done();
-    ada.run("folder ls -o name").is(0, "folder:eu\n", "");
+    ada.run("object folder rm eu --yes").fails(5, "(not_empty)");
+    ada.run("object folder rm inner --yes").done();
+    ada.run("object folder ls -o name").is(0, "folder:eu\n", "");
     ada.run("object rm server:s1 --yes").is(0, "", "Object server:s1 deleted.\n");
 }
 
@@ -228,7 +231,7 @@ fn objects_are_created_moved_and_transferred() {
 fn grants_are_issued_listed_and_revoked() {
     let data = tempfile::tempdir().unwrap();
     let (_server, ada) = prepared(data.path());
-    for command in ["user create bob", "folder create eu", "object create server:s1 --in eu"] {
+    for command in ["user create bob", "object folder create eu", "object create server:s1 --in eu"] {
         ada.run(command).done();
     }
     let allow = "grant allow bob -p minecraft.server.restart --on folder:eu --affects children-only --child-types objects --until 1h";
@@ -265,7 +268,7 @@ fn check_exits_with_its_decision() {
     let (_server, ada) = prepared(data.path());
     for command in [
         "user create bob",
-        "folder create eu",
+        "object folder create eu",
         "object create server:s1 --in eu",
         "grant allow bob -p minecraft.server.restart --on folder:eu",
     ] {
@@ -298,7 +301,7 @@ fn check_exits_with_its_decision() {
 fn catalog_is_applied_and_listed() {
     let data = tempfile::tempdir().unwrap();
     let (_server, ada) = prepared(data.path());
-    ada.run(&format!("catalog apply {CATALOG}")).is(
+    ada.run(&format!("application catalog apply {CATALOG}")).is(
         0,
         "Registered minecraft: 16 permissions, 2 object types. Nothing was changed.\n",
         "",
@@ -306,25 +309,31 @@ fn catalog_is_applied_and_listed() {
     let catalog = |permissions: &str| format!("namespace: x\npermissions: [{permissions}]\n");
     let both = ada.file("both.yaml", &catalog("{key: x.y.a}, {key: x.y.b}"));
     let created = "Registered x: 2 permissions, 0 object types.\nCreated the permission x.y.a\nCreated the permission x.y.b\n";
-    ada.run(&format!("catalog apply {both}")).is(0, created, "");
+    ada.run(&format!("application catalog apply {both}")).is(0, created, "");
     let one = ada.file("one.yaml", &catalog("{key: x.y.a}"));
     let deprecated = "Registered x: 1 permission, 0 object types.\nDeprecated the permission x.y.b\n";
-    ada.run(&format!("catalog apply {one}")).is(0, deprecated, "");
+    ada.run(&format!("application catalog apply {one}")).is(0, deprecated, "");
     assert!(
-        ada.run("permission ls --namespace minecraft -o name").stdout.contains("minecraft.world.reset\n")
+        ada.run("application permission ls --namespace minecraft -o name")
+            .stdout
+            .contains("minecraft.world.reset\n")
     );
-    assert!(ada.run("permission ls --type world -o name").stdout.contains("minecraft.world.read\n"));
-    ada.run("permission ls --namespace minecarft").fails(1, "no namespace `minecarft`");
     assert!(
-        ada.run("permission ls --namespace minecraft --tree").stdout.starts_with("minecraft\n  console\n")
+        ada.run("application permission ls --type world -o name").stdout.contains("minecraft.world.read\n")
     );
-    assert!(ada.run("permission types -o name").stdout.contains("server\n"));
+    ada.run("application permission ls --namespace minecarft").fails(1, "no namespace `minecarft`");
+    assert!(
+        ada.run("application permission ls --namespace minecraft --tree")
+            .stdout
+            .starts_with("minecraft\n  console\n")
+    );
+    assert!(ada.run("application permission types -o name").stdout.contains("server\n"));
     let nameless = ada.file("nameless.yaml", "permissions: []\n");
-    ada.run(&format!("catalog apply {nameless}")).fails(2, "has no `namespace`");
+    ada.run(&format!("application catalog apply {nameless}")).fails(2, "has no `namespace`");
     let misspelt = ada.file("misspelt.yaml", "namespace: x\npermisions: []\n");
-    ada.run(&format!("catalog apply {misspelt}")).fails(2, "is not a catalog");
+    ada.run(&format!("application catalog apply {misspelt}")).fails(2, "is not a catalog");
     let core = ada.file("core.yaml", "namespace: core\npermissions: []\n");
-    assert_ne!(ada.run(&format!("catalog apply {core}")).code, 0);
+    assert_ne!(ada.run(&format!("application catalog apply {core}")).code, 0);
 }
 
 #[test]
@@ -333,10 +342,10 @@ fn events_are_listed_with_their_reason() {
     let server = Server::start(data.path());
     let ada = server.set_up();
     ada.run_with(&["group", "create", "ops", "--reason", "the new crew"], "").done();
-    let all = ada.run("events ls -o jsonl").done();
+    let all = ada.run("audit events ls -o jsonl").done();
     let last: serde_json::Value = serde_json::from_str(all.stdout.lines().last().unwrap()).unwrap();
     assert_eq!((&last["type"], &last["reason"]), (&"group.created".into(), &"the new crew".into()));
-    let some = ada.run("events ls --limit 2 -o name");
+    let some = ada.run("audit events ls --limit 2 -o name");
     let more = "Only the first 2 are shown. `--limit` shows more, and `--after 2` the next ones.\n";
     some.is(0, "1\n2\n", more);
 }
@@ -369,10 +378,10 @@ fn data_folder_is_examined_and_recovered() {
     let folder = data.path().display().to_string();
     let server = Server::start(data.path());
     let ada = server.set_up();
-    ada.run(&format!("verify --data {folder}")).done();
-    let doctor = ada.run(&format!("doctor --data {folder}")).done();
+    ada.run(&format!("system verify --data {folder}")).done();
+    let doctor = ada.run(&format!("system doctor --data {folder}")).done();
     assert!(doctor.stdout.contains("verify") && !doctor.stdout.contains("WRONG"), "{}", doctor.stdout);
-    let recover = ["recover-admin", "--data", &folder, "--username", "eve", "--password-stdin"];
+    let recover = ["system", "recover-admin", "--data", &folder, "--username", "eve", "--password-stdin"];
     ada.run_with(&recover, PASSWORD).fails(1, "stop the server");
     assert_eq!(server.stop("-TERM"), 0);
 
@@ -386,8 +395,8 @@ fn data_folder_is_examined_and_recovered() {
     assert_eq!(server.code, None);
     let eve = Home::at(&server);
     eve.run_with(&["login", "eve", "--password-stdin"], PASSWORD).done();
-    assert_eq!(eve.run("whoami -o json").json()["administrator"], true);
-    let events = eve.run("events ls -o json").json();
+    assert_eq!(eve.run("account whoami -o json").json()["administrator"], true);
+    let events = eve.run("audit events ls -o json").json();
     let recovery = events.as_array().unwrap().iter().find(|event| event["via"] == "cli").unwrap().clone();
     assert_eq!(recovery["actor"]["kind"], "system");
     assert_eq!(server.stop("-INT"), 0);
@@ -399,7 +408,7 @@ fn generated_log_verifies_and_can_be_served() {
     let ran = home.run("bench gen --size X --seed 7 --out log").done();
     assert!(ran.stdout.ends_with(" events in log\n"), "{}", ran.stdout);
     home.run("bench gen --size X --out log").fails(5, "`log` is not empty");
-    home.run("verify --data log").done();
-    home.run("doctor --data log").done();
+    home.run("system verify --data log").done();
+    home.run("system doctor --data log").done();
     drop(Server::start(&home.path("log")));
 }

@@ -33,7 +33,7 @@ impl Decide for Setup {
         ctx.guard(Guard::SetupOnce, || {
             if setup_is_closed(policy) {
                 let detail =
-                    "there already was an administrator: to get access again, run `charter recover-admin`";
+                    "there already was an administrator: to get access again, run `charter system recover-admin`";
                 return Err(Refusal::new(Code::SetupClosed, detail));
             }
             Ok(())

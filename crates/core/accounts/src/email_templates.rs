@@ -73,7 +73,7 @@ pub(crate) fn invitation(message: LinkMessage<'_>, by_password: bool) -> Subject
     let how = if by_password {
         format!(
             "To accept, choose a password with this link:\n\n{}",
-            link_instructions(link, server, "invitation accept")
+            link_instructions(link, server, "user invitation accept")
         )
     } else {
         format!("To accept, open this link:\n\n    {}\n", link.url.as_ref().unwrap_or(&link.secret).expose())
@@ -96,7 +96,7 @@ pub(crate) fn password_reset(message: LinkMessage<'_>) -> SubjectAndText {
          this link:\n\n{}\nThe link works once, until {}. You will be signed out everywhere. If you did not request \
          this, ignore this message: your password does not change.\n",
         greeting(names),
-        link_instructions(link, server, "reset-password"),
+        link_instructions(link, server, "account reset-password"),
         date_and_time(expires_at),
     );
     (format!("Reset your password at {name}"), SecretText::new(text))
@@ -110,7 +110,7 @@ pub(crate) fn admin_password_reset(message: LinkMessage<'_>) -> SubjectAndText {
         "{}\n\nAn administrator of {name} asks you to choose a new password. Open this link:\n\n{}\n\
          The link works once, until {}. You were signed out everywhere: sign in with the new password.\n",
         greeting(names),
-        link_instructions(link, server, "reset-password"),
+        link_instructions(link, server, "account reset-password"),
         date_and_time(expires_at),
     );
     (format!("Choose a new password at {name}"), SecretText::new(text))
@@ -123,7 +123,7 @@ pub(crate) fn administrator_reset(installation: Option<&DisplayName>) -> Subject
     let text = format!(
         "Hello,\n\nWe received a request to reset the password of your account at {name}. Your account is privileged, \
          so its password can't be reset by e-mail. Ask an administrator to reset it. If there is no other \
-         administrator, run `charter recover-admin` on the server.\n\nIf you did not request this, ignore this \
+         administrator, run `charter system recover-admin` on the server.\n\nIf you did not request this, ignore this \
          message: your password does not change.\n"
     );
     (format!("Your password at {name}"), SecretText::new(text))

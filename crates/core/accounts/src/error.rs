@@ -27,7 +27,7 @@ pub enum IdentityError {
     },
     /// Callers can't set their own password without the current one (403).
     #[error(
-        "to change your own password you need the current one: use `charter password` or `PUT \
+        "to change your own password you need the current one: use `charter account password` or `PUT \
          /api/v1/user/me/password`, or ask another administrator"
     )]
     CurrentPasswordRequired,

@@ -46,7 +46,7 @@ pub async fn gap_before(
 
 /// Tells an operator why erasures wait.
 pub fn describe_gap(since: Timestamp) -> String {
-    format!("no server saw the time pass since {since}: erasures wait for `charter clock confirm`")
+    format!("no server saw the time pass since {since}: erasures wait for `charter system clock confirm`")
 }
 
 /// Notes the time unless there is a gap, and returns up to which time accounts may be erased. Only the leader writes.

@@ -51,7 +51,7 @@ pub(crate) async fn run(inner: Arc<EngineState>) {
         let is_warning_due = readings.is_multiple_of(READINGS_PER_WARNING);
         match fault {
             Some(fault) if is_warning_due || last_fault != Some(fault) => {
-                tracing::error!(code = fault.code(), %clock, decisions = %now, "{fault}: see `charter clock`");
+                tracing::error!(code = fault.code(), %clock, decisions = %now, "{fault}: see `charter system clock`");
             }
             None if last_fault.is_some() => tracing::info!("the time of decisions follows the clock again"),
             None if is_warning_due && host_ahead_seconds.abs() > SKEW_SECONDS_MAX => {

@@ -17,7 +17,7 @@ pub enum NotReady {
         offset: Offset,
     },
     /// Something outside the log proves that it was longer. Commands and questions are refused.
-    #[error("the log has lost events {first} to {last}: `charter accept-loss` says what to do")]
+    #[error("the log has lost events {first} to {last}: `charter system accept-loss` says what to do")]
     EventsLost {
         /// The first event that is known to be lost.
         first: Offset,

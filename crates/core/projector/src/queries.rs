@@ -26,7 +26,7 @@ pub enum TablesError {
         wanted: Offset,
     },
     /// The tables were not built yet, or not by this build.
-    #[error("the tables are not built yet: see `charter projections ls`")]
+    #[error("the tables are not built yet: see `charter system projections ls`")]
     NotBuilt,
     #[error(transparent)]
     Store(#[from] StoreError),

@@ -26,7 +26,7 @@ pub(crate) enum CharterError {
     #[error("Charter does not accept the sign-in: run `charter login`, or use another token")]
     NotSignedIn,
     /// The sign-in is valid, but too old for this step, or it is a token.
-    #[error("{detail}: run `charter step-up`, then this command again")]
+    #[error("{detail}: run `charter account step-up`, then this command again")]
     NeedsFreshProof { detail: String },
     /// There is no answer that can be relied on.
     #[error("Charter at {server} does not answer: {cause}")]

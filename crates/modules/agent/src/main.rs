@@ -81,7 +81,7 @@ async fn enroll(state: PathBuf, servers: Vec<String>) -> Result<()> {
         io::stdin().take(TOKEN_BYTES_MAX).read_to_end(&mut text)?;
     }
     let token = Token::parse(&text)
-        .context("stdin is not a whole bootstrap token: `charter agent enroll NAME` prints one")?;
+        .context("stdin is not a whole bootstrap token: `charter system agent enroll NAME` prints one")?;
     let node = identity::enroll(&state, servers, token).await?;
     Ok(writeln!(io::stdout(), "This node is enrolled as {node}.")?)
 }

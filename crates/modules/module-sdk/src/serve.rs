@@ -20,8 +20,7 @@ pub fn serve<M: Module>() -> ExitCode {
     let (host, queue) = Host::new();
     let service = Service::<M> { host, queue: Mutex::new(Some(queue)), module: OnceCell::new() };
     let service = module_server::ModuleServer::new(service).max_decoding_message_size(MESSAGE_BYTES_MAX);
-    let usage =
-        "this program is a module, which Charter starts: install it with `charter module install PATH`";
+    let usage = "this program is a module, which Charter starts: install it with `charter application module install PATH`";
     serve_routes(PROTOCOL, Routes::new(service), usage)
 }
 

@@ -60,7 +60,7 @@ impl fmt::Display for Loss {
 }
 
 impl Loss {
-    /// The events, as `charter accept-loss` takes them.
+    /// The events, as `charter system accept-loss` takes them.
     pub fn range(&self) -> String {
         format!("{}-{}", self.first, self.last)
     }
@@ -81,7 +81,7 @@ impl Loss {
     pub fn advice(&self) -> String {
         format!(
             "bring the events back, or agree to continue without them: `{}`",
-            suggested_command!("charter accept-loss {}", self.range())
+            suggested_command!("charter system accept-loss {}", self.range())
         )
     }
 

@@ -108,7 +108,7 @@ pub(crate) async fn check_server(connection: &mut PgConnection, url: &SecretUrl)
             let role = url.role();
             let why = format!(
                 "the role `{role}` has {privilege} on `{table}`, which no server may have: \
-                 run `charter migrate`, or as the owner `REVOKE {privilege} ON {table} FROM {role}`"
+                 run `charter system migrate`, or as the owner `REVOKE {privilege} ON {table} FROM {role}`"
             );
             Err(error::not_a_store(url, why))
         }
@@ -146,7 +146,7 @@ async fn first_privilege(
 pub(crate) fn missing_privilege(url: &SecretUrl, privilege: &str, on: &str) -> StoreError {
     let role = url.role();
     let why = format!(
-        "the role `{role}` has no {privilege} on `{on}`: run `charter migrate`, or as the owner \
+        "the role `{role}` has no {privilege} on `{on}`: run `charter system migrate`, or as the owner \
          `GRANT {privilege} ON {on} TO {role}`"
     );
     error::not_a_store(url, why)

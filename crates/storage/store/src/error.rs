@@ -76,7 +76,7 @@ pub enum StoreError {
     },
     /// The database was made by an older build, and the caller that opened it may not migrate it.
     #[error(
-        "the database has schema {found}, and this build needs schema {known}: run `charter migrate` first"
+        "the database has schema {found}, and this build needs schema {known}: run `charter system migrate` first"
     )]
     NeedsMigration {
         /// The schema version of the database; 0 if it has no schema of Charter.

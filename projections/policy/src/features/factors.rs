@@ -92,7 +92,7 @@ impl Feature for Factors {
     fn undo_advice(_: FactorEvent<'_>) -> Option<UndoAdvice> {
         Some(UndoAdvice {
             code: "factor",
-            text: "a change of second factors can't be undone: use `charter factor add` or `charter factor rm`",
+            text: "a change of second factors can't be undone: use `charter account factor add` or `charter account factor rm`",
         })
     }
 }

@@ -46,7 +46,7 @@ async fn start_fixture(s3: &S3) -> Fixture {
 }
 
 async fn start_agent(fixture: &Fixture) -> Background {
-    fixture.write("token", fixture.run("agent enroll eu-1 -q").await.done().stdout);
+    fixture.write("token", fixture.run("system agent enroll eu-1 -q").await.done().stdout);
     fs::create_dir(fixture.path("programs")).unwrap();
     std::os::unix::fs::symlink(program("runtime-actors"), fixture.path("programs/charter-runtime-actors"))
         .unwrap();
@@ -88,7 +88,7 @@ async fn agent_runs_the_nodes_of_its_file() {
     first.until_ready_at(1).await;
     let state = first.get("room/a/add").await.done();
     assert!(state["count"] == 1 && state["greeting"] == "Moin" && state["caller"] == "user:ada", "{state}");
-    let is_listed = async || fixture.run("agent ls").await.done().stdout.contains("actors");
+    let is_listed = async || fixture.run("system agent ls").await.done().stdout.contains("actors");
     eventually("the agent reports its runtime", TIMEOUT_SECONDS, is_listed).await.unwrap();
 
     // A broken file leaves the node alone.

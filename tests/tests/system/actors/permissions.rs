@@ -25,7 +25,7 @@ impl Game {
     async fn start() -> Self {
         let fixture = Fixture::on_folder().await;
         fixture.write("catalog.yaml", include_str!("../../../../crates/cli/examples/minecraft.yaml"));
-        fixture.run("catalog apply catalog.yaml").await.done();
+        fixture.run("application catalog apply catalog.yaml").await.done();
         for name in ["survival", "creative"] {
             fixture.run(&format!("object create server:{name} --name {name}")).await.done();
         }

@@ -23,7 +23,7 @@ impl Team {
         let admin = server.set_up().await.unwrap();
         let (nina, lea) = team_on(&server, &admin).await;
         let team = Self { _server: server, installation, admin, nina, lea };
-        team.run(&team.admin, "catalog apply minecraft.yaml");
+        team.run(&team.admin, "application catalog apply minecraft.yaml");
         team.run(&team.admin, "object create folder:eu");
         for name in ["lobby", "vault"] {
             let server = json!({"type": "server", "name": name, "external_id": name, "parent": "folder:eu"});
@@ -33,7 +33,7 @@ impl Team {
             "group create staff",
             "group add staff nina",
             "role create fixer --scope both -p minecraft.server.restart",
-            "eligibility give user:nina --role fixer --on folder:eu --max 30m --approvers leads --break-glass",
+            "request eligibility give user:nina --role fixer --on folder:eu --max 30m --approvers leads --break-glass",
         ] {
             team.run(&team.admin, line);
         }

@@ -65,7 +65,7 @@ pub(super) async fn start_ahead(fixture: &mut Fixture) -> anyhow::Result<()> {
     wait_for_gauge(fixture, 0, FAULT, |fault| fault == 1.0).await?;
     fixture.commands(4).await?;
     fixture.load.pause().await;
-    let confirm = ["clock", "confirm", "--yes", "--reason", "the clocks were ahead"];
+    let confirm = ["system", "clock", "confirm", "--yes", "--reason", "the clocks were ahead"];
     patiently("the clock is confirmed", async || fixture.run(0, &confirm).await).await?;
     wait_until_clocks_agree(fixture).await?;
     fixture.load.allow_time_ahead(false);

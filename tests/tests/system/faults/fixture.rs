@@ -147,7 +147,7 @@ impl Fixture {
         for number in 0..self.count() {
             self.wait_for_exit(number).await.context(Invariant::ServiceContinues)?;
         }
-        self.run(0, &["verify"]).await.context(Invariant::ChainVerifies)?;
+        self.run(0, &["system", "verify"]).await.context(Invariant::ChainVerifies)?;
         Ok(())
     }
 

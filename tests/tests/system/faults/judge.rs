@@ -60,8 +60,8 @@ impl Seen {
     pub(super) async fn judge_all(&mut self, fixture: &mut Fixture) -> anyhow::Result<()> {
         self.stream_offset = 0;
         self.judge(fixture).await?;
-        fixture.run(0, &["verify"]).await.context(Invariant::ChainVerifies)?;
-        fixture.run(0, &["replay", "rebuild"]).await.context(Invariant::CopiesEqualLog)?;
+        fixture.run(0, &["system", "verify"]).await.context(Invariant::ChainVerifies)?;
+        fixture.run(0, &["system", "replay", "rebuild"]).await.context(Invariant::CopiesEqualLog)?;
         Ok(())
     }
 

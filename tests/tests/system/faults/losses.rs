@@ -136,13 +136,13 @@ pub(super) async fn check_servers_refuse_to_start(fixture: &mut Fixture) -> anyh
 async fn accept_loss(fixture: &Fixture, kept: u64) -> anyhow::Result<()> {
     let mut is_any_lost = false;
     for server in 0..fixture.count() {
-        let output = fixture.output_of(server, &["accept-loss", "-o", "json"]).await?;
+        let output = fixture.output_of(server, &["system", "accept-loss", "-o", "json"]).await?;
         let loss: Value = serde_json::from_slice(&output.stdout).with_context(|| format!("{output:?}"))?;
         let Some(first) = loss["first"].as_u64() else { continue };
         if first <= kept {
             return Err(anyhow!("{kept} was acknowledged: {loss}").context(Invariant::EachCommandOnce));
         }
-        fixture.run(server, &["accept-loss", &format!("{first}-{}", loss["last"])]).await?;
+        fixture.run(server, &["system", "accept-loss", &format!("{first}-{}", loss["last"])]).await?;
         is_any_lost = true;
     }
     if is_any_lost {

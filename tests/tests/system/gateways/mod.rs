@@ -55,7 +55,7 @@ async fn populate(installation: &Installation, server: &Server) -> (Caller, Call
         .expect(201)
         .unwrap();
     for arguments in [
-        &["catalog", "apply", CATALOG][..],
+        &["application", "catalog", "apply", CATALOG][..],
         &["object", "create", "server:survival"],
         &["object", "create", "server:creative"],
         &["grant", "allow", "alice", "-p", "minecraft.server.read", "--on", "server:survival"],

@@ -58,12 +58,14 @@ impl Fixture {
         fixture.ok(
             "admin",
             "charter-kubernetes register; charter-kubernetes kubeconfig > connector.kubeconfig
-             charter token create connector --for kubernetes-prod -q > connector.token",
+             charter account token create connector --for kubernetes-prod -q > connector.token",
         );
         for (role, scope) in TARGETS {
             fixture.ok(
                 "admin",
-                &format!("charter eligibility give user:alice --role {role} --on {scope} --extensions 3"),
+                &format!(
+                    "charter request eligibility give user:alice --role {role} --on {scope} --extensions 3"
+                ),
             );
         }
         fixture

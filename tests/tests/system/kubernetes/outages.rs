@@ -124,7 +124,7 @@ async fn refused_job_is_a_refused_escalation() {
     fixture.connector = None;
     fixture.ok(
         "admin",
-        "charter token create narrow --for kubernetes-prod --only core.user.read -q > narrow.token",
+        "charter account token create narrow --for kubernetes-prod --only core.user.read -q > narrow.token",
     );
     fixture.start_connector(&[("CHARTER_TOKEN_FILE", "narrow.token".to_owned())]);
     fixture.refused("admin", "charter-kubernetes check", "its token may not read the escalations");
@@ -132,7 +132,7 @@ async fn refused_job_is_a_refused_escalation() {
     fixture.start_connector(&[]);
     fixture.ok(
         "admin",
-        "charter eligibility give user:alice --role kubernetes-admin --on namespace:prod/payments",
+        "charter request eligibility give user:alice --role kubernetes-admin --on namespace:prod/payments",
     );
     fixture.ok("admin", "charter-kubernetes check");
     for namespace in ["payments", "kube-escalate-roles"] {

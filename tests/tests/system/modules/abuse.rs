@@ -39,7 +39,7 @@ async fn module_gets_the_verified_caller_and_no_secret() {
 async fn every_call_is_limited_by_both_the_user_and_the_module() {
     let (fixture, olga) = Fixture::with_server("echo", 1).await;
     let finn = fixture.user("finn").await;
-    fixture.cli("folder create eu");
+    fixture.cli("object folder create eu");
     fixture.cli("grant allow finn -p echo.server.read --on echo-server:survival");
     let token = fixture
         .admin
@@ -129,7 +129,8 @@ async fn assert_other_namespaces_are_refused(fixture: &Fixture) {
 async fn only_a_permanent_administrator_makes_a_program_run() {
     let fixture = Fixture::new("echo", 1).await;
     let ran = fixture.folder.path().join("ran");
-    let install = format!("module install {}", fixture.script(&format!("touch {}", ran.display())));
+    let install =
+        format!("application module install {}", fixture.script(&format!("touch {}", ran.display())));
     let olga = fixture.user("olga").await;
     for grant in ["-p core.module.install", "--role administrator --until 1h"] {
         fixture.cli(&format!("grant allow olga {grant} --on global"));
@@ -145,10 +146,10 @@ async fn only_a_permanent_administrator_makes_a_program_run() {
     assert!(!ran.exists());
     fixture.refused(&install, "ended before its handshake");
     assert!(ran.exists());
-    fixture.refused("module install /bin/true", "must begin with `charter-module-`");
+    fixture.refused("application module install /bin/true", "must begin with `charter-module-`");
     fixture.script(&format!("CHARTER_MODULE=other exec {}", fixture.program()));
     fixture.refused(&install, "another magic cookie");
     fixture.script(&format!("exec {} core.user.other", fixture.program()));
     fixture.refused(&install, "outside_namespace");
-    assert_eq!(fixture.cli("module ls -o name"), "");
+    assert_eq!(fixture.cli("application module ls -o name"), "");
 }

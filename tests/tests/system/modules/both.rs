@@ -54,14 +54,15 @@ async fn from_install_to_uninstall(module: &'static str) {
     fixture.cli("grant allow finn -p NAME.server.read -p core.user.read --on global");
     fixture.cli("grant deny finn -p NAME.server.start --on global");
     for line in ["deletes 1 object", "ends 3 grants", "permissions from 1 grant", "permissions from 1 role"] {
-        fixture.until_printed("module uninstall NAME --preview", line).await;
+        fixture.until_printed("application module uninstall NAME --preview", line).await;
     }
-    fixture.refused("module uninstall NAME", "--yes");
+    fixture.refused("application module uninstall NAME", "--yes");
     fixture.call(&olga, "PATCH servers/survival", json!({"protected": true}), 200).await;
-    fixture.refused("module uninstall NAME --yes", "stays installed: server survival is protected");
+    fixture
+        .refused("application module uninstall NAME --yes", "stays installed: server survival is protected");
     fixture.until_game_answers().await;
     fixture.call(&olga, "PATCH servers/survival", json!({"protected": false}), 200).await;
-    fixture.cli("module uninstall NAME --yes");
+    fixture.cli("application module uninstall NAME --yes");
 
     fixture.until_no_process_is_left().await;
     assert_eq!(fs::read_dir(fixture.folder.path()).unwrap().count(), 0);
@@ -75,7 +76,7 @@ async fn from_install_to_uninstall(module: &'static str) {
     fixture.cli("role get runner");
     fixture.cli("check finn core.user.read");
 
-    fixture.cli(&format!("module install {}", fixture.program()));
+    fixture.cli(&format!("application module install {}", fixture.program()));
     fixture.call(&fixture.admin, "POST servers", json!({"name": "survival"}), 201).await;
     for user in [&olga, &friend, &stranger] {
         fixture.call(user, "POST servers/survival/restart", json!({}), 403).await;
@@ -91,7 +92,7 @@ async fn crashes_leave_only_the_games(module: &'static str) {
     let before = fixture.processes("");
     signal(fixture.processes("charter-module-")[0], "KILL").unwrap();
     fixture.until_printed("audit --events -q", "module stopped: the program ended (signal: 9").await;
-    fixture.until_printed("module ls", "running").await;
+    fixture.until_printed("application module ls", "running").await;
     assert!(fixture.processes("").iter().all(|process| games.contains(process) || !before.contains(process)));
 
     for end in [Fleet::kill, Fleet::stop] {
@@ -100,11 +101,11 @@ async fn crashes_leave_only_the_games(module: &'static str) {
         end(&mut fixture.fleet, 0).unwrap();
         eventually("only the games are left", 30, async || fixture.processes("") == games).await.unwrap();
         fixture.fleet.restart(0).await.unwrap();
-        fixture.until_printed("module ls", "running").await;
+        fixture.until_printed("application module ls", "running").await;
     }
     fixture.until_printed("audit --events -q", "module stopped: its server stopped").await;
     assert_eq!(fixture.games(), games);
-    fixture.cli("module uninstall NAME --yes");
+    fixture.cli("application module uninstall NAME --yes");
     fixture.until_no_process_is_left().await;
 }
 
@@ -124,7 +125,7 @@ async fn one_of_two_servers_runs_it(module: &'static str) {
     fixture.admin = fixture.fleet.admin(0).unwrap();
     fixture.until_game_answers().await;
     assert_eq!(fixture.processes("charter-module-").len(), 1);
-    fixture.cli("module uninstall NAME --yes");
+    fixture.cli("application module uninstall NAME --yes");
     fixture.until_no_process_is_left().await;
 }
 
@@ -135,7 +136,7 @@ async fn calls_pass_between_servers_after_their_key_is_replaced() {
     let at_other = olga.with_url(&fixture.fleet.server(1).unwrap().url);
     fixture.call(&at_other, "GET echo", Value::Null, 200).await;
 
-    fixture.cli("keys rotate servers");
+    fixture.cli("system keys rotate servers");
 
     // A server has the new key once it lists it.
     let version = fixture.admin.get("/api/v1/keys").await.unwrap().version.unwrap();

@@ -107,7 +107,7 @@ impl Site {
                 .with_env("CHARTER_GATEWAY_LISTEN", &address)
         };
         let fixture = Fixture::configured("minetest", 1, with_gateway).await;
-        fixture.cli(&format!("module install {}", fixture.program()));
+        fixture.cli(&format!("application module install {}", fixture.program()));
         fixture.cli("role create wild --scope global -p minetest.server.*");
         for name in SERVERS {
             fixture.call(&fixture.admin, "POST servers", json!({"name": name}), 201).await;

@@ -31,7 +31,7 @@ impl Fixture {
 async fn owner_of_a_folder_gets_nothing_of_the_host_by_any_way() {
     let (fixture, olga) = Fixture::with_server("minetest", 1).await;
     let mal = fixture.user("mal").await;
-    fixture.cli("folder create own");
+    fixture.cli("object folder create own");
     fixture.cli("object transfer folder:own mal");
     let refusal = fixture.call(&mal, "POST servers", json!({"name": "mine", "folder": "own"}), 403).await;
     assert!(refusal["detail"].as_str().unwrap().contains("minetest.node.local"), "{refusal}");
@@ -105,7 +105,7 @@ async fn games_stay_within_their_quota_and_the_reserve_and_no_start_waits_for_an
     };
     tokio::join!(fixture.call(&olga, "POST servers/survival/start", json!({}), 200), other_start, release);
     fixture.call(&fixture.admin, "POST servers/other/stop", json!({}), 200).await;
-    let console = fixture.cli("module call NAME GET servers/survival/console");
+    let console = fixture.cli("application module call NAME GET servers/survival/console");
     assert!(
         console.contains("./servers/") && !console.contains(fixture.folder.path().to_str().unwrap()),
         "{console}"
@@ -125,6 +125,8 @@ async fn games_stay_within_their_quota_and_the_reserve_and_no_start_waits_for_an
 
     fixture.set_host(&format!("{settings}mib_per_owner = 0"));
     fixture.until_printed("audit --events -q", "stopped, for its owner's quota, server survival").await;
-    fixture.until_printed("module call NAME GET servers/survival/console", "exceed their quota").await;
+    fixture
+        .until_printed("application module call NAME GET servers/survival/console", "exceed their quota")
+        .await;
     assert!(fixture.processes("minetestserver").is_empty());
 }

@@ -50,7 +50,9 @@ pub(super) async fn use_every_route(fixture: &Fixture, olga: Caller, data: &Path
             fixture.call(&olga, "POST servers/survival/console", json!({"command": command}), 200).await;
         assert!(result["output"].as_str().unwrap().contains(output), "{result}");
     }
-    fixture.until_printed("module call minetest GET servers/survival/console", "listening on").await;
+    fixture
+        .until_printed("application module call minetest GET servers/survival/console", "listening on")
+        .await;
 
     fixture.call(&olga, "POST servers/survival/stop", json!({}), 200).await;
     assert!(fixture.processes("minetestserver").is_empty());
@@ -85,17 +87,17 @@ async fn restore_is_recorded_and_deletes_no_newer_world() {
     let restored = Installation::new(DatabaseKind::Sqlite)
         .unwrap()
         .with_env("CHARTER_MODULE_FOLDER", fixture.folder.path().to_str().unwrap());
-    let backup = fixture.cli("backup -q -o json");
+    let backup = fixture.cli("system backup -q -o json");
     let backup: Value = serde_json::from_str(&backup).unwrap();
     let [file, keys] = ["file", "keys_file"].map(|member| backup["result"][member].as_str().unwrap());
     fixture.call(&olga, "POST servers", json!({"name": "newer"}), 201).await;
     fixture.call(&olga, "POST servers/newer/start", json!({}), 200).await;
     fixture.fleet.stop(0).unwrap();
 
-    restored.run_ok(&["restore", file, "--keys", keys, "--keep-passwords"]).unwrap();
+    restored.run_ok(&["system", "restore", file, "--keys", keys, "--keep-passwords"]).unwrap();
     let server = charter_tests::Server::start(&restored).await.unwrap();
     fixture.admin = server.sign_in(charter_tests::ADMIN, PASSWORD).await.unwrap();
-    fixture.until_printed("module ls", "running").await;
+    fixture.until_printed("application module ls", "running").await;
     fixture.until_printed("audit --events -q", "operations.backup_restored").await;
     fixture.call(&olga.with_url(&server.url), "GET servers", Value::Null, 401).await;
     fixture.call(&fixture.admin, "GET servers/newer", Value::Null, 404).await;

@@ -102,7 +102,7 @@ impl Fixture {
     /// Also installs the module, and lets olga create `survival`. Returns that user too.
     async fn with_server(module: &'static str, servers: usize) -> (Self, Caller) {
         let fixture = Self::new(module, servers).await;
-        fixture.cli(&format!("module install {}", fixture.program()));
+        fixture.cli(&format!("application module install {}", fixture.program()));
         let port = charter_test_services::free_port().unwrap();
         fs::write(fixture.data().join("host.toml"), host_settings_from(port)).unwrap();
         let olga = fixture.user("olga").await;

@@ -21,7 +21,7 @@ async fn rows_have_the_permissions_that_apply_to_them() {
 #[ignore = "runs real modules and agents: make test SUITE=modules"]
 async fn server_is_named_by_its_folder_among_those_that_the_caller_knows() {
     let (fixture, olga) = Fixture::with_server("minetest", 1).await;
-    fixture.cli("folder create eu");
+    fixture.cli("object folder create eu");
     let mine = json!({"name": "mine", "folder": "eu"});
     for name in ["finn", "sam"] {
         let user = fixture.user(name).await;
@@ -37,6 +37,6 @@ async fn server_is_named_by_its_folder_among_those_that_the_caller_knows() {
     }
     let hidden = fixture.call(&olga, "GET servers/eu/mine", Value::Null, 403).await;
     assert_eq!(fixture.call(&olga, "GET servers/eu/missing", Value::Null, 403).await, hidden);
-    fixture.refused("module call NAME DELETE servers/eu/mine", "ambiguous_name");
+    fixture.refused("application module call NAME DELETE servers/eu/mine", "ambiguous_name");
     fixture.call(&fixture.admin, "DELETE servers/mine", Value::Null, 404).await;
 }

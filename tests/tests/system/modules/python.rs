@@ -14,7 +14,7 @@ async fn example_runs_and_a_missing_import_is_named() {
     let example = fixture.folder.path().join("hello_module.py");
     fs::copy(root.join("docs/examples/hello_module.py"), &example).unwrap();
     let program = fixture.script(&format!("exec '{}' '{}'", python.display(), example.display()));
-    let install = format!("module install {program}");
+    let install = format!("application module install {program}");
     fixture.refused(&install, "ModuleNotFoundError: No module named 'module_pb2'");
 
     let mut protoc = std::process::Command::new(installed("protoc").unwrap());
@@ -23,7 +23,7 @@ async fn example_runs_and_a_missing_import_is_named() {
         protoc.current_dir(root.join("crates/modules/module-protocol/proto")).status().unwrap().success()
     );
     fixture.cli(&install);
-    assert_eq!(fixture.cli("module call NAME GET greeting"), "Hello, ada\n");
+    assert_eq!(fixture.cli("application module call NAME GET greeting"), "Hello, ada\n");
     // It does not know `DescribeScreens`, like a module of an earlier build.
     let screens = fixture.admin.get("/api/v1/module-screens").await.unwrap().body["items"][0].take();
     assert_eq!(
@@ -32,10 +32,10 @@ async fn example_runs_and_a_missing_import_is_named() {
     );
     // An owner's wildcard gets past the server, so the module has to ask.
     let olga = fixture.user("olga").await;
-    fixture.cli("folder create own");
+    fixture.cli("object folder create own");
     fixture.cli("object transfer folder:own olga");
     let refusal = fixture.call(&olga, "GET greeting", Value::Null, 403).await;
     assert!(refusal["detail"].as_str().unwrap().contains("hello.greeting.read"), "{refusal}");
-    fixture.cli("module uninstall NAME --yes");
+    fixture.cli("application module uninstall NAME --yes");
     fixture.until_no_process_is_left().await;
 }

@@ -30,7 +30,7 @@ async fn users_of_a_module_get_the_screens_of_its_program_from_every_server() {
 
     let file = fixture.folder.path().join("screens.json");
     fs::write(&file, ECHO_SCREENS.replace("Echo servers", "Ports")).unwrap();
-    fixture.cli(&format!("module upgrade echo {}", program_reading(&fixture, &file)));
+    fixture.cli(&format!("application module upgrade echo {}", program_reading(&fixture, &file)));
     eventually("the other server has the new ones", 60, async || has_title("Ports").await).await.unwrap();
 }
 
@@ -43,21 +43,21 @@ async fn invalid_screens_prevent_an_installation_and_an_upgrade_but_not_a_start(
     let invalid = ECHO_SCREENS.replace("servers/{object}/start", "../../../users");
     let fault = "screens are invalid at `objects[0].status.actions[0].path`: `../../../users` is not a path";
     fs::write(&file, &invalid).unwrap();
-    fixture.refused(&format!("module install {program}"), fault);
+    fixture.refused(&format!("application module install {program}"), fault);
     assert_eq!(listed(&fixture.admin).await, json!([]));
 
     fs::write(&file, "").unwrap();
-    fixture.cli(&format!("module install {program}"));
+    fixture.cli(&format!("application module install {program}"));
     assert_eq!(
         listed(&fixture.admin).await,
         json!([{"module": "echo", "title": "Echo", "platform_wide": []}])
     );
 
     fs::write(&file, &invalid).unwrap();
-    fixture.refused("module upgrade echo", fault);
+    fixture.refused("application module upgrade echo", fault);
     fixture.fleet.stop(0).unwrap();
     fixture.fleet.restart(0).await.unwrap();
-    fixture.until_printed("module ls", "running").await;
+    fixture.until_printed("application module ls", "running").await;
     fixture.call(&fixture.admin, "POST servers", json!({"name": "survival"}), 201).await;
     let module = listed(&fixture.admin).await[0].take();
     assert!(module["screens"].is_null() && module["cause"].as_str().unwrap().contains(fault), "{module}");
@@ -72,7 +72,7 @@ async fn programs_beside_the_server_are_offered_and_can_be_installed() {
     // Cargo leaves `charter-module-notes.d` there too, which is no program.
     let notes: Vec<_> = items.iter().filter(|it| it["name"].as_str().unwrap().starts_with("notes")).collect();
     assert_eq!(notes.len(), 1, "{items:?}");
-    fixture.cli(&format!("module install {}", notes[0]["path"].as_str().unwrap()));
+    fixture.cli(&format!("application module install {}", notes[0]["path"].as_str().unwrap()));
     assert_eq!(
         listed(&fixture.admin).await,
         json!([{"module": "notes", "title": "Notes", "platform_wide": []}])

@@ -75,7 +75,7 @@ async fn provider_that_states_no_time_renews_a_session_for_a_token_and_gives_no_
 #[ignore = "needs Node.js: make test SUITE=protocols"]
 async fn doctor_reads_the_metadata_of_the_provider() {
     let (installation, _server, provider) = start_on_sqlite().await;
-    let report = || String::from_utf8(installation.run(&["doctor"]).unwrap().stdout).unwrap();
+    let report = || String::from_utf8(installation.run(&["system", "doctor"]).unwrap().stdout).unwrap();
     assert!(report().contains("has valid metadata"), "{}", report());
     drop(provider);
     assert!(report().contains("the identity provider can't be reached"), "{}", report());

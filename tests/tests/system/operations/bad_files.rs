@@ -17,11 +17,11 @@ async fn damaged_key_file_and_segment_are_written_again_and_a_damaged_backup_is_
     let server = Server::start(&old).await.unwrap();
     let admin = server.set_up().await.unwrap();
     backups.add_user(&admin, "ann").await;
-    charter(&old, &admin, "backup");
+    charter(&old, &admin, "system backup");
 
     damage(&backups.files(".keys")[0]);
     backups.add_user(&admin, "bob").await;
-    charter(&old, &admin, "backup");
+    charter(&old, &admin, "system backup");
     backups.add_user(&admin, "cy").await;
     server.stop().unwrap();
     damage(backups.files(".segment").last().unwrap());
@@ -34,7 +34,7 @@ async fn damaged_key_file_and_segment_are_written_again_and_a_damaged_backup_is_
 
     let name = newest.file_name().unwrap().to_str().unwrap();
     assert!(doctor_on(&old, "backups").iter().any(|row| row["detail"].as_str().unwrap().contains(name)));
-    let report = printed(&on_host(&new, "restore --keep-credentials"));
+    let report = printed(&on_host(&new, "system restore --keep-credentials"));
     assert!(report["backup"] != name && report["unread"].to_string().contains(name), "{report}");
     let server = Server::start(&new).await.unwrap();
     let admin = server.sign_in(ADMIN, PASSWORD).await.unwrap();
@@ -50,15 +50,19 @@ async fn archived_backup_is_named_and_skipped_and_stopped_backups_only_degrade_a
         .map(|()| bucket.configure(Installation::new(DatabaseKind::Sqlite).unwrap(), "CHARTER_BACKUPS"));
     let server = Server::start(&old).await.unwrap();
     let admin = server.set_up().await.unwrap();
-    let [oldest, newest] = [(); 2].map(|()| tokio::task::block_in_place(|| charter(&old, &admin, "backup")));
+    let [oldest, newest] =
+        [(); 2].map(|()| tokio::task::block_in_place(|| charter(&old, &admin, "system backup")));
     server.stop().unwrap();
     let oldest = oldest["result"]["file"].as_str().unwrap().rsplit('/').next().unwrap();
     bucket.contents.lock().unwrap().archived.push(oldest.to_owned());
 
-    let listed = printed(&on_host(&old, "backup ls"));
+    let listed = printed(&on_host(&old, "system backup ls"));
     assert!(listed[0]["note"].as_str().unwrap().contains("archived"), "{listed}");
-    assert_eq!(printed(&on_host(&new, "restore --preview"))["verdict"]["missing"], json!([]));
-    printed(&on_host(&new, &format!("restore --preview {}", newest["result"]["file"].as_str().unwrap())));
+    assert_eq!(printed(&on_host(&new, "system restore --preview"))["verdict"]["missing"], json!([]));
+    printed(&on_host(
+        &new,
+        &format!("system restore --preview {}", newest["result"]["file"].as_str().unwrap()),
+    ));
     let old = old.with_env("CHARTER_BACKUP_EVERY", "1d").with_env("CHARTER_BACKUP_CHANGES_EVERY", "1s");
     let server = Server::start(&old).await.unwrap();
     let admin = admin.with_url(&server.url);

@@ -11,7 +11,7 @@ use serde_json::{Value, json};
 use std::path::Path;
 
 const LOSERS: [&str; 4] = ["revoked", "suspended", "member", "denied"];
-const TAKE_OVER: &str = "restore --take-over --admin ada";
+const TAKE_OVER: &str = "system restore --take-over --admin ada";
 
 fn configured(installation: Installation, backups: &Path, nats: &str) -> Installation {
     installation
@@ -45,15 +45,15 @@ async fn back_up_and_take_access_away(installation: &Installation, admin: &Calle
         allow(subject).await;
     }
     run("user create robot --kind service");
-    run("token create needed --user robot --only core.folder.read");
-    let leaked = run("token create leaked --user robot");
-    run("backup");
+    run("account token create needed --user robot --only core.folder.read");
+    let leaked = run("account token create leaked --user robot");
+    run("system backup");
 
     run(&format!("grant revoke {}", grant["id"].as_str().unwrap()));
     run("user suspend suspended");
     run("group remove readers member");
     run(&format!("grant deny denied -p {PERMISSION}"));
-    run(&format!("token revoke {} --user robot", leaked["token"]["id"].as_str().unwrap()));
+    run(&format!("account token revoke {} --user robot", leaked["token"]["id"].as_str().unwrap()));
     allow("user:late").await;
 }
 
@@ -101,17 +101,17 @@ async fn events_without_consent_only_take_access_away(lost: Installation) {
     );
     nats.restart().unwrap();
 
-    let preview = printed(&on_host(&new, "restore --preview --trust-head none"));
+    let preview = printed(&on_host(&new, "system restore --preview --trust-head none"));
     assert!(!new.data_folder(0).join("lost").exists());
     let without_answer = on_host(&new, TAKE_OVER);
     assert_eq!(without_answer.status.code(), Some(2), "a script stops for consent: {without_answer:?}");
     assert!(!new.data_folder(0).join("lost").exists() && !new.data_folder(0).join("charter.db").exists());
-    let signed_head = printed(&on_host(&new, "restore --preview"))["signed_head"].clone();
+    let signed_head = printed(&on_host(&new, "system restore --preview"))["signed_head"].clone();
     let report = incomplete(&on_host(&new, &format!("{TAKE_OVER} --trust-head none")));
     // The stream is deleted now, but a restore on another machine finds its events beside the backups.
-    let unproven = printed(&on_host(&second, "restore --preview --trust-head none"));
+    let unproven = printed(&on_host(&second, "system restore --preview --trust-head none"));
     assert_eq!(unproven["unproven"]["commands"], report["unproven"]["commands"]);
-    let consent = format!("restore --preview --trust-head {}", signed_head["hash"].as_str().unwrap());
+    let consent = format!("system restore --preview --trust-head {}", signed_head["hash"].as_str().unwrap());
     assert_eq!(printed(&on_host(&second, &consent))["restored"], signed_head["offset"]);
     let server = Server::start(&new).await.unwrap();
 
@@ -137,7 +137,7 @@ async fn events_without_consent_only_take_access_away(lost: Installation) {
     server.stop().unwrap();
 
     // A further run has only the evidence, repeats nothing twice, and leaves the new stream alone.
-    let again = incomplete(&on_host(&new, "restore --take-over"));
+    let again = incomplete(&on_host(&new, "system restore --take-over"));
     assert_eq!(again["unproven"]["commands"], json!([]), "{again}");
     // The new installation has continued without the signed events, so their head is followed or refused.
     let named = on_host(&second, &consent);
@@ -158,10 +158,10 @@ async fn proven_events_are_restored_and_the_stream_goes_on(lost: Installation) {
         json!({"log_id": log.id, "offset": head.offset, "hash": head.hash, "recorded_at": head.recorded_at});
     std::fs::create_dir_all(on_same_machine.data_folder(0)).unwrap();
     std::fs::write(on_same_machine.data_folder(0).join("head.json"), seen.to_string()).unwrap();
-    let preview = printed(&on_host(&on_same_machine, "restore --preview"));
+    let preview = printed(&on_host(&on_same_machine, "system restore --preview"));
     assert!(preview["restored"] == log.head() && preview["signed_head"].is_null(), "{preview}");
 
-    assert_eq!(printed(&on_host(&agreed, "restore --preview"))["signed_head"]["needs_consent"], true);
+    assert_eq!(printed(&on_host(&agreed, "system restore --preview"))["signed_head"]["needs_consent"], true);
     let restore = on_host(&agreed, &format!("{TAKE_OVER} --trust-head {}", head.hash));
     assert_eq!(printed(&restore)["restored"], log.head());
     assert!(!stderr(&restore).contains("stream is deleted") && !agreed.data_folder(0).join("lost").exists());
@@ -187,12 +187,12 @@ async fn old_store_makes_a_restore_complete(old: Installation) {
     let server = Server::start(&old).await.unwrap();
     let admin = server.set_up().await.unwrap();
     back_up_and_take_access_away(&old, &admin).await;
-    let token = charter(&old, &admin, "token create later --user robot");
+    let token = charter(&old, &admin, "account token create later --user robot");
     let cursor = get(&admin, "users?limit=1").await["next"].clone();
     let idle_at = SystemClock.now();
     server.stop().unwrap();
 
-    let arguments = format!("restore --take-over --keep-credentials --old-store {}", address_of(&old));
+    let arguments = format!("system restore --take-over --keep-credentials --old-store {}", address_of(&old));
     let preview = printed(&on_host(&new, &format!("{arguments} --preview")));
     let report = printed(&on_host(&new, &arguments));
 
@@ -215,13 +215,13 @@ async fn interrupted_restore_goes_on_and_credentials_are_replaced_in_bulk(old: I
     let server = Server::start(&old).await.unwrap();
     let admin = server.set_up().await.unwrap();
     back_up_and_take_access_away(&old, &admin).await;
-    let name = printed(&on_host(&old, "backup ls"))[0]["name"].as_str().unwrap().to_owned();
+    let name = printed(&on_host(&old, "system backup ls"))[0]["name"].as_str().unwrap().to_owned();
     // The key file is now ahead of the backup that gets restored.
-    charter(&old, &admin, "backup");
+    charter(&old, &admin, "system backup");
     server.stop().unwrap();
 
     // The first run ends after the backup is written, as an interrupted run does.
-    let first = on_host(&new, &format!("restore {name}"));
+    let first = on_host(&new, &format!("system restore {name}"));
     let unknown =
         format!("The time from {} until now is unknown", printed(&first)["unknown_after"].as_str().unwrap());
     for warning in [unknown.as_str(), "has no recorded decisions", "The newer backup"] {
@@ -236,15 +236,18 @@ async fn interrupted_restore_goes_on_and_credentials_are_replaced_in_bulk(old: I
     let admin = server.sign_in(ADMIN, PASSWORD).await.unwrap();
     assert_no_access_is_back(&admin).await;
     assert!(!may_read(&admin, "late").await);
-    charter(&new, &admin, "backup");
+    charter(&new, &admin, "system backup");
 
-    assert_eq!(charter(&new, &admin, "token ls --everyone")[0]["token"]["secret_lost"], true);
-    let replaced = charter(&new, &admin, "token replace --everyone");
+    assert_eq!(charter(&new, &admin, "account token ls --everyone")[0]["token"]["secret_lost"], true);
+    let replaced = charter(&new, &admin, "account token replace --everyone");
     assert_eq!(replaced.as_array().unwrap().len(), 1, "{replaced}");
     let robot = Caller::new(&server.url, replaced[0]["secret"].as_str().map(str::to_owned));
     assert_eq!(get(&robot, "user/me").await["user"]["username"], "robot");
-    assert_eq!(charter(&new, &admin, "token ls --everyone")[0]["token"]["permissions"], json!([PERMISSION]));
-    assert_eq!(charter(&new, &admin, "token replace --everyone"), json!([]));
+    assert_eq!(
+        charter(&new, &admin, "account token ls --everyone")[0]["token"]["permissions"],
+        json!([PERMISSION])
+    );
+    assert_eq!(charter(&new, &admin, "account token replace --everyone"), json!([]));
     let links = charter(&new, &admin, "user reset-link --everyone");
     assert_eq!(links.as_array().unwrap().iter().filter(|row| row["link"].is_string()).count(), 5, "{links}");
 }
@@ -260,8 +263,9 @@ async fn restore_names_the_user_of_an_application_by_their_key() {
     let admin = server.set_up().await.unwrap();
     let catalog = json!({"permissions": [{"key": "docs.page.read", "description": "Read", "object_types": ["folder"]}]});
     post(&admin, "integrations", json!({"name": "docs", "folder": "docs", "catalog": catalog})).await;
-    let token =
-        charter(&old, &admin, "token create mirror --user docs")["secret"].as_str().map(str::to_owned);
+    let token = charter(&old, &admin, "account token create mirror --user docs")["secret"]
+        .as_str()
+        .map(str::to_owned);
     let application = Caller::new(&server.url, token);
     let share =
         json!({"subject": "user:customer-4711", "permissions": ["docs.page.read"], "scope": "folder:docs"});
@@ -275,8 +279,10 @@ async fn restore_names_the_user_of_an_application_by_their_key() {
     post(&application, "changes", json!({"changes": [{"grant": share, "remove": true}]})).await;
     server.stop().unwrap();
 
-    let report =
-        incomplete(&on_host(&new, &format!("restore --take-over --keep-credentials --until {shared}")));
+    let report = incomplete(&on_host(
+        &new,
+        &format!("system restore --take-over --keep-credentials --until {shared}"),
+    ));
 
     assert!(report["abandoned"]["additional"].to_string().contains("docs:customer-4711"), "{report}");
     assert!(!report.to_string().contains("user-0"), "{report}");
@@ -293,7 +299,7 @@ async fn restore_stops_before_a_faulty_script_and_no_later_restore_brings_the_sc
     let admin = server.set_up().await.unwrap();
     post(&admin, "users", json!({"username": "leaver"})).await;
     for name in ["one", "two"] {
-        charter(&old, &admin, &format!("folder create {name}"));
+        charter(&old, &admin, &format!("object folder create {name}"));
         charter(&old, &admin, &format!("grant allow leaver -p {PERMISSION} --on folder:{name}"));
     }
     charter(&old, &admin, "user suspend leaver");
@@ -306,11 +312,11 @@ async fn restore_stops_before_a_faulty_script_and_no_later_restore_brings_the_sc
     // The offset lies within the first deletion.
     let report = printed(&on_host(
         &first,
-        &format!("restore --take-over --keep-credentials --until {}", last_good + 1),
+        &format!("system restore --take-over --keep-credentials --until {}", last_good + 1),
     ));
     assert_eq!(report["restored"], last_good);
     assert!(report["abandoned"]["additional"].to_string().contains("folder:one"), "{report}");
-    assert_eq!(printed(&on_host(&first, "restore --take-over"))["unproven"]["commands"], json!([]));
+    assert_eq!(printed(&on_host(&first, "system restore --take-over"))["unproven"]["commands"], json!([]));
     let server = Server::start(&first).await.unwrap();
     let admin = server.sign_in(ADMIN, PASSWORD).await.unwrap();
     let log = Log::read(&admin, last_good).await.unwrap();
@@ -318,7 +324,7 @@ async fn restore_stops_before_a_faulty_script_and_no_later_restore_brings_the_sc
     post(&admin, "groups", json!({"slug": "afterwards"})).await;
     server.stop().unwrap();
 
-    printed(&on_host(&second, "restore --take-over --keep-credentials"));
+    printed(&on_host(&second, "system restore --take-over --keep-credentials"));
     let server = Server::start(&second).await.unwrap();
     let admin = server.sign_in(ADMIN, PASSWORD).await.unwrap();
     charter(&second, &admin, "object show folder:one");
@@ -348,7 +354,7 @@ async fn reopened_review_is_named_and_its_evidence_shows_the_restore() {
     let path = format!("access-reviews/{}", review["id"].as_str().unwrap());
     let wrong = admin.post(&format!("/api/v1/{path}/answers"), &json!({"keep": [99]})).await.unwrap();
     assert!(wrong.text("detail").unwrap().contains("no such item"), "{wrong:?}");
-    charter(&old, &admin, "backup");
+    charter(&old, &admin, "system backup");
     post(&admin, &format!("{path}/close"), json!({})).await;
     server.stop().unwrap();
 
@@ -371,12 +377,12 @@ async fn later_run_removes_a_password_that_was_changed_after_the_backup() {
     let server = Server::start(&old).await.unwrap();
     let admin = server.set_up().await.unwrap();
     post(&admin, "users", json!({"username": "bob", "password": PASSWORD})).await;
-    charter(&old, &admin, "backup");
+    charter(&old, &admin, "system backup");
     post(&admin, "users/bob/credential-reset", json!({"password": "another long password"})).await;
     server.stop().unwrap();
 
-    printed(&on_host(&new, "restore --keep-passwords"));
-    incomplete(&on_host(&new, &format!("restore --take-over --old-store {}", address_of(&old))));
+    printed(&on_host(&new, "system restore --keep-passwords"));
+    incomplete(&on_host(&new, &format!("system restore --take-over --old-store {}", address_of(&old))));
 
     let server = Server::start(&new).await.unwrap();
     server.sign_in(ADMIN, PASSWORD).await.unwrap();

@@ -50,11 +50,14 @@ impl Site {
         let new = Installation::unmigrated(database).unwrap().with_env("CHARTER_MIGRATION_URL", owner_url);
         let new = self.configure(new);
 
-        let preview: Value = serde_json::from_slice(&on_host(&new, "restore --preview").stdout).unwrap();
+        let preview: Value =
+            serde_json::from_slice(&on_host(&new, "system restore --preview").stdout).unwrap();
         assert_eq!(preview["signed_head"].is_object(), self.nats.is_some(), "{preview}");
         let consent = preview["signed_head"]["hash"].as_str().map(|hash| format!(" --trust-head {hash}"));
-        let restored =
-            on_host(&new, &format!("restore --take-over --keep-credentials{}", consent.unwrap_or_default()));
+        let restored = on_host(
+            &new,
+            &format!("system restore --take-over --keep-credentials{}", consent.unwrap_or_default()),
+        );
         // A source may know of the last second, which no source proves.
         let report: Value = serde_json::from_slice(&restored.stdout).unwrap();
         let is_complete = report["verdict"]["complete"] == true;

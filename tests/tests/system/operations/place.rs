@@ -23,7 +23,7 @@ async fn new_place_is_reported_as_empty_and_gets_a_backup_at_once() {
     let site = installation().with_env("CHARTER_BACKUPS", first.path().to_str().unwrap());
     let server = Server::start(&site).await.unwrap();
     let admin = server.set_up().await.unwrap();
-    charter(&site, &admin, "backup");
+    charter(&site, &admin, "system backup");
     server.stop().unwrap();
     assert_eq!(doctor_on_backups(&site)["result"], "ok");
 
@@ -37,7 +37,7 @@ async fn new_place_is_reported_as_empty_and_gets_a_backup_at_once() {
     until("a backup is taken", async || metric(&admin, "charter_last_backup_timestamp_seconds").await > 0.0)
         .await;
 
-    assert_eq!(printed(&on_host(&site, "backup ls"))[0]["kind"], "backup");
+    assert_eq!(printed(&on_host(&site, "system backup ls"))[0]["kind"], "backup");
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -50,21 +50,21 @@ async fn server_on_an_empty_disk_warns_of_the_lost_backups_and_adds_none() {
     let server = Server::start(&lost).await.unwrap();
     post(&server.set_up().await.unwrap(), "groups", json!({"slug": "real"})).await;
     server.stop().unwrap();
-    let listed = printed(&on_host(&lost, "backup ls"));
+    let listed = printed(&on_host(&lost, "system backup ls"));
     let log_id = listed[0]["log_id"].as_str().unwrap();
 
     let server = Server::start(&empty).await.unwrap();
     until("the server warns", async || server.output().contains("backups of another installation")).await;
     server.stop().unwrap();
-    assert_eq!(printed(&on_host(&lost, "backup ls")), listed);
+    assert_eq!(printed(&on_host(&lost, "system backup ls")), listed);
 
     let server = Server::start(&empty).await.unwrap();
     server.set_up().await.unwrap();
     server.stop().unwrap();
-    let unsure = on_host(&new, "restore --preview");
+    let unsure = on_host(&new, "system restore --preview");
     assert_eq!(stderr(&unsure).matches("` has ").count(), 3, "the place and both logs are named: {unsure:?}");
     assert!(stderr(&unsure).contains(log_id));
-    assert_eq!(printed(&on_host(&new, &format!("restore --preview {log_id}")))["log_id"], log_id);
+    assert_eq!(printed(&on_host(&new, &format!("system restore --preview {log_id}")))["log_id"], log_id);
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -79,11 +79,11 @@ async fn bucket_needs_only_put_get_list_and_delete_and_its_refusals_are_reported
     let server = Server::start(&site).await.unwrap();
     let admin = server.set_up().await.unwrap();
     bucket.contents.lock().unwrap().fails_slowly = true;
-    tokio::task::block_in_place(|| charter(&site, &admin, "backup"));
+    tokio::task::block_in_place(|| charter(&site, &admin, "system backup"));
     server.stop().unwrap();
     assert_eq!([bucket.count(".backup"), bucket.count(".keys"), bucket.count(".secrets")], [1, 0, 0]);
     assert_eq!([for_keys.count(".keys"), for_keys.count(".secrets")], [1, 1]);
-    assert_eq!(printed(&on_host(&new, "restore --keep-credentials"))["missing_secrets"], json!([]));
+    assert_eq!(printed(&on_host(&new, "system restore --keep-credentials"))["missing_secrets"], json!([]));
 
     bucket.contents.lock().unwrap().forbidden = Some(Method::PUT);
     let finding = doctor_on_backups(&site);
@@ -110,10 +110,13 @@ async fn bucket_that_refuses_checksums_takes_backups() {
         let server = Server::start(&site).await.unwrap();
         let admin = server.set_up().await.unwrap();
 
-        tokio::task::block_in_place(|| charter(&site, &admin, "backup"));
+        tokio::task::block_in_place(|| charter(&site, &admin, "system backup"));
 
         server.stop().unwrap();
         assert_eq!(bucket.count(".backup"), 1);
-        assert_eq!(printed(&on_host(&new, "restore --keep-credentials"))["missing_secrets"], json!([]));
+        assert_eq!(
+            printed(&on_host(&new, "system restore --keep-credentials"))["missing_secrets"],
+            json!([])
+        );
     }
 }

@@ -6,7 +6,7 @@ use charter_tests::{ADMIN, PASSWORD, Server};
 use serde_json::json;
 use std::time::Duration;
 
-const TAKE_OVER: &str = "restore --take-over --keep-credentials";
+const TAKE_OVER: &str = "system restore --take-over --keep-credentials";
 
 #[tokio::test(flavor = "multi_thread")]
 async fn take_over_refuses_while_the_old_installation_makes_changes() {
@@ -28,7 +28,7 @@ async fn take_over_refuses_while_the_old_installation_makes_changes() {
     assert!(refused.status.code() == Some(5) && stderr(&refused).contains("still runs"), "{refused:?}");
     assert!(backups.files(".timeline").is_empty() && !new.data_folder(0).join("charter.db").exists());
     let copy = backups.installation();
-    let until = format!("restore --until {}", SystemClock.now());
+    let until = format!("system restore --until {}", SystemClock.now());
     let copied = tokio::task::block_in_place(|| on_host(&copy, &until));
     assert!(stderr(&copied).contains("only a copy") && backups.files(".timeline").is_empty(), "{copied:?}");
     let forced = tokio::task::block_in_place(|| on_host(&new, &format!("{TAKE_OVER} --even-if-running")));
@@ -44,7 +44,7 @@ async fn only_a_take_over_stops_the_old_server_until_its_store_takes_the_place_b
     let server = Server::start(&old).await.unwrap();
     let admin = server.set_up().await.unwrap();
     backups.add_user(&admin, "ann").await;
-    printed(&on_host(&copy, "restore --keep-credentials"));
+    printed(&on_host(&copy, "system restore --keep-credentials"));
     backups.add_user(&admin, "bob").await;
 
     printed(&on_host(&mistaken, TAKE_OVER));
@@ -64,7 +64,7 @@ async fn only_a_take_over_stops_the_old_server_until_its_store_takes_the_place_b
 
     let time_of_mistake = SystemClock.now();
 
-    let taken_back = on_host(&old, "backup take-back --yes");
+    let taken_back = on_host(&old, "system backup take-back --yes");
 
     assert!(taken_back.status.success() && stderr(&taken_back).contains("is back"), "{taken_back:?}");
     other_server.wait_for_readiness(false, 60).await.unwrap();
@@ -72,7 +72,7 @@ async fn only_a_take_over_stops_the_old_server_until_its_store_takes_the_place_b
     post(&admin.with_url(&server.url), "users", json!({"username": "cy"})).await;
     server.stop().unwrap();
     assert_eq!(doctor_on(&old, "backups")[0]["result"], "ok");
-    printed(&on_host(&later, "restore --keep-credentials"));
+    printed(&on_host(&later, "system restore --keep-credentials"));
     let server = Server::start(&later).await.unwrap();
     let admin = server.sign_in(ADMIN, PASSWORD).await.unwrap();
     get(&admin, "users/cy").await;

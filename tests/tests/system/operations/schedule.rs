@@ -32,13 +32,13 @@ async fn scheduled_backups_can_be_restored(with_place: impl Fn(Installation) -> 
     assert!(!server.output().contains("ERROR"), "{}", server.output());
     server.stop().unwrap();
 
-    printed(&on_host(&new, "restore --take-over --admin ada"));
+    printed(&on_host(&new, "system restore --take-over --admin ada"));
     let server = Server::start(&new).await.unwrap();
     let admin = server.sign_in(ADMIN, PASSWORD).await.unwrap();
     assert!(metric(&admin, "charter_last_backup_timestamp_seconds").await > 0.0);
     assert!(get(&admin, "decisions").await["items"].to_string().contains(PERMISSION));
     assert!(get(&admin, "sign-ins").await["items"].as_array().unwrap().len() > 1);
-    charter(&new, &admin, "backup");
+    charter(&new, &admin, "system backup");
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -50,8 +50,10 @@ async fn folder_gets_backups() {
     scheduled_backups_can_be_restored(|installation| installation.with_env("CHARTER_BACKUPS", folder)).await;
 
     std::fs::write(foreign, "").unwrap();
-    let unsure =
-        on_host(&Installation::new(DatabaseKind::Sqlite).unwrap(), &format!("restore --backups {folder}"));
+    let unsure = on_host(
+        &Installation::new(DatabaseKind::Sqlite).unwrap(),
+        &format!("system restore --backups {folder}"),
+    );
     assert!(stderr(&unsure).contains("backups of several installations"), "{unsure:?}");
 }
 
@@ -77,9 +79,10 @@ async fn stream_is_trimmed_up_to_the_oldest_backup() {
     let admin = server.set_up().await.unwrap();
     until("a backup is taken", async || metric(&admin, "charter_last_backup_timestamp_seconds").await > 0.0)
         .await;
-    let oldest = printed(&on_host(&installation, "restore --trial trial"))["restored"].as_u64().unwrap();
+    let oldest =
+        printed(&on_host(&installation, "system restore --trial trial"))["restored"].as_u64().unwrap();
     post(&admin, "groups", json!({"slug": "later"})).await;
-    charter(&installation, &admin, "backup");
+    charter(&installation, &admin, "system backup");
     until("the stream is trimmed", async || server.output().contains("the stream was trimmed")).await;
     post(&admin, "groups", json!({"slug": "last"})).await;
     server.stop().unwrap();
@@ -132,7 +135,8 @@ async fn offline_backup_leaves_no_gap_in_the_decision_log_on_postgres() {
     let lock = std::fs::File::create(backups.path().join(format!("charter-{log_id}.keys.lock"))).unwrap();
     lock.lock().unwrap();
     let mut command = installation.command().unwrap();
-    let mut backup = command.args(["backup", "--offline", "--backups"]).arg(backups.path()).spawn().unwrap();
+    let mut backup =
+        command.args(["system", "backup", "--offline", "--backups"]).arg(backups.path()).spawn().unwrap();
     until("the lease is seen", async || metric(&admin, "charter_servers").await == 2.0).await;
     assert_eq!(get(&admin, "decisions").await["coverage"]["gaps"], json!([]));
     drop(lock);
@@ -144,6 +148,6 @@ async fn offline_backup_leaves_no_gap_in_the_decision_log_on_postgres() {
     .await;
     assert_eq!(get(&admin, "decisions").await["coverage"]["gaps"], json!([]));
     let examined =
-        printed(&on_host(&installation, &format!("doctor --backups {}", backups.path().display())));
+        printed(&on_host(&installation, &format!("system doctor --backups {}", backups.path().display())));
     assert!(examined.to_string().contains("can restore the installation as of"), "{examined}");
 }

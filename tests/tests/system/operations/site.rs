@@ -38,14 +38,7 @@ pub(super) fn charter(installation: &Installation, caller: &Caller, arguments: &
 
 /// Runs a command on the host.
 pub(super) fn on_host(installation: &Installation, arguments: &str) -> Output {
-    installation
-        .command()
-        .unwrap()
-        .arg("system")
-        .args(arguments.split(' '))
-        .args(["-o", "json"])
-        .output()
-        .unwrap()
+    installation.command().unwrap().args(arguments.split(' ')).args(["-o", "json"]).output().unwrap()
 }
 
 pub(super) fn printed(output: &Output) -> Value {
@@ -64,7 +57,7 @@ pub(super) fn incomplete(output: &Output) -> Value {
 }
 
 pub(super) fn doctor_on(installation: &Installation, check: &str) -> Vec<Value> {
-    let rows: Vec<Value> = serde_json::from_slice(&on_host(installation, "doctor").stdout).unwrap();
+    let rows: Vec<Value> = serde_json::from_slice(&on_host(installation, "system doctor").stdout).unwrap();
     rows.into_iter().filter(|row| row["check"] == check).collect()
 }
 

@@ -15,10 +15,10 @@ async fn kept_tables_can_be_dropped(installation: Installation) {
             .is_some_and(|all| all.iter().all(|it| it["status"] == "following" && it["operation"].is_null()))
     })
     .await;
-    charter(&installation, &admin, "projections rebuild directory");
+    charter(&installation, &admin, "system projections rebuild directory");
 
     for _ in 0..2 {
-        let pruned = charter(&installation, &admin, "projections prune directory");
+        let pruned = charter(&installation, &admin, "system projections prune directory");
         assert_eq!(pruned["generations"].as_array().unwrap().len(), 1, "{pruned}");
     }
 
@@ -59,14 +59,11 @@ async fn replay_reads_the_configuration_unless_it_is_given_a_source() {
     let config = installation
         .secret_file("charter.toml", &format!("data = {:?}", installation.data_folder(0)))
         .unwrap();
-    for arguments in ["replay export --out log.ndjson", "replay verify --file log.ndjson", "verify"] {
+    for arguments in
+        ["system replay export --out log.ndjson", "system replay verify --file log.ndjson", "system verify"]
+    {
         let mut command = installation.command().unwrap();
-        command
-            .env_remove("CHARTER_DATA")
-            .arg("system")
-            .args(arguments.split(' '))
-            .arg("--config")
-            .arg(&config);
+        command.env_remove("CHARTER_DATA").args(arguments.split(' ')).arg("--config").arg(&config);
         let output = command.output().unwrap();
         assert!(output.status.success(), "{arguments}: {output:?}");
     }
@@ -83,7 +80,7 @@ async fn links_of_accounts_without_a_password_end_after_a_leak() {
     let invitation = post(&admin, "invitations", json!({"username": "eve"})).await;
     server.stop().unwrap();
 
-    printed(&on_host(&installation, "recover-admin --username ada --after-leak --yes"));
+    printed(&on_host(&installation, "system recover-admin --username ada --after-leak --yes"));
 
     let server = Server::start(&installation).await.unwrap();
     let anonymous = charter_tests::Caller::new(&server.url, None);
@@ -105,7 +102,7 @@ async fn doctor_fails_on_a_read_only_database() {
         .sql(&format!("ALTER ROLE {} SET default_transaction_read_only = on", database.server_role))
         .unwrap();
 
-    let output = on_host(&site, "doctor");
+    let output = on_host(&site, "system doctor");
     assert!(
         !output.status.success() && String::from_utf8_lossy(&output.stdout).contains("read-only"),
         "{output:?}"

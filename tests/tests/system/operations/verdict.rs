@@ -24,7 +24,7 @@ async fn lose_installation_with_three_users(backups: &Backups) -> Installation {
 
 fn trial(installation: &Installation) -> std::process::Output {
     let folder = tempfile::tempdir().unwrap();
-    on_host(installation, &format!("restore --trial {}", folder.path().display()))
+    on_host(installation, &format!("system restore --trial {}", folder.path().display()))
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -33,7 +33,7 @@ async fn trial_doctor_and_listing_agree_on_a_missing_segment_and_a_damaged_secre
     let old = lose_installation_with_three_users(&backups).await;
     assert_eq!(printed(&trial(&old))["verdict"]["complete"], true);
     assert_eq!(doctor_on(&old, "backups")[0]["result"], "ok");
-    assert!(stderr(&on_host(&old, "backup ls")).contains("a restore would work"));
+    assert!(stderr(&on_host(&old, "system backup ls")).contains("a restore would work"));
     let segments = backups.files(".segment");
     let middle = &segments[segments.len() - 2];
     let content = fs::read(middle).unwrap();
@@ -51,7 +51,7 @@ async fn trial_doctor_and_listing_agree_on_a_missing_segment_and_a_damaged_secre
         "{last_lines:?}"
     );
     assert_eq!(doctor_on(&old, "backups")[0]["result"], "WRONG");
-    assert!(stderr(&on_host(&old, "backup ls")).contains("a restore would fail or be incomplete"));
+    assert!(stderr(&on_host(&old, "system backup ls")).contains("a restore would fail or be incomplete"));
     // The unknown time begins at the gap, and not at the events after it.
     assert!(
         report["unknown_after"].as_str()
@@ -75,7 +75,7 @@ async fn restore_is_incomplete_if_only_the_data_folder_knows_of_the_last_segment
     fs::copy(old.data_folder(0).join("head.json"), new.data_folder(0).join("head.json")).unwrap();
     fs::remove_file(backups.files(".segment").last().unwrap()).unwrap();
 
-    let report = incomplete(&on_host(&new, "restore --keep-credentials"));
+    let report = incomplete(&on_host(&new, "system restore --keep-credentials"));
 
     assert_eq!(report["verdict"]["missing"][0]["kind"], "events", "{report}");
 }
@@ -139,12 +139,10 @@ async fn until_lists_the_abandoned_commands_with_the_revocations_first() {
     let last_good = Log::read(&admin, 0).await.unwrap().head();
     run_faulty_script_and_take_access_away(&admin).await;
     server.stop().unwrap();
-    let future = on_host(&new, &format!("restore --until {}", SystemClock.now().plus_seconds(7_200)));
+    let future = on_host(&new, &format!("system restore --until {}", SystemClock.now().plus_seconds(7_200)));
     assert!(future.status.code() == Some(2) && stderr(&future).contains("is in the future"), "{future:?}");
-    let arguments = format!("restore --take-over --keep-credentials --until {last_good}");
-    let text = new
-        .run_ok(&[&["system", "--preview"], &arguments.split(' ').collect::<Vec<_>>()[..]].concat())
-        .unwrap();
+    let arguments = format!("system restore --take-over --keep-credentials --until {last_good}");
+    let text = new.run_ok(&[&["--preview"], &arguments.split(' ').collect::<Vec<_>>()[..]].concat()).unwrap();
 
     let report = incomplete(&on_host(&new, &arguments));
 
@@ -158,7 +156,7 @@ async fn until_lists_the_abandoned_commands_with_the_revocations_first() {
     assert_eq!(report["verdict"]["missing"][0]["kind"], "revocations");
     // The key file from before the restore would keep the key of a user who is erased later.
     assert!(
-        printed(&on_host(&new, "backup ls"))
+        printed(&on_host(&new, "system backup ls"))
             .as_array()
             .unwrap()
             .iter()

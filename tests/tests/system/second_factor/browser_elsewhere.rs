@@ -33,6 +33,6 @@ async fn named_browser_is_started_and_its_last_address_can_be_pasted() {
     login.answer("belongs to another sign-in", confirmed.text("location").unwrap()).await;
     login.until("Signed in as").await;
     login.end().await.with(0, "");
-    installation.run_ok(&["whoami"]).unwrap();
+    installation.run_ok(&["account", "whoami"]).unwrap();
     server.stop().unwrap();
 }

@@ -61,7 +61,7 @@ impl<'a> Cli<'a> {
 
     /// Returns the results of the doctor's examination of factors and step-up.
     async fn protections(&self) -> Vec<String> {
-        let rows = self.json("doctor").await;
+        let rows = self.json("system doctor").await;
         let is_protection = |row: &&Value| row["check"] == "second factors" || row["check"] == "step-up";
         rows.as_array().unwrap().iter().filter(is_protection).map(|row| text(&row["result"])).collect()
     }
@@ -81,7 +81,7 @@ async fn factor_is_added_used_and_removed() {
     cli.run_with_input(login, &[PASSWORD]).await.with(0, "Run `charter account factor add` now");
     cli.run("user ls").await.with(3, "hint: `charter account factor add`");
 
-    let mut adding = cli.start("factor add phone");
+    let mut adding = cli.start("account factor add phone");
     adding.until("authenticator app: ").await;
     let mut app = App::new(&adding.until("\n").await);
     adding.answer("Enter the code", &app.unused_code(&site)).await;
@@ -103,12 +103,12 @@ async fn factor_is_added_used_and_removed() {
     typing.until("Signed in as ada").await;
     typing.end().await.with(0, "Try again");
 
-    assert_eq!(cli.run("factor recovery-codes --yes").await.with(0, "").data.lines().count(), 10);
-    cli.run_with_input("step-up --stdin", &[recovery_codes[2]]).await.with(3, "wrong_proof");
-    let factors = cli.json("factor ls").await;
+    assert_eq!(cli.run("account factor recovery-codes --yes").await.with(0, "").data.lines().count(), 10);
+    cli.run_with_input("account step-up --stdin", &[recovery_codes[2]]).await.with(3, "wrong_proof");
+    let factors = cli.json("account factor ls").await;
     let phone = factors.as_array().unwrap().iter().find(|factor| factor["name"] == "phone").unwrap();
-    cli.run(&format!("factor rm {} --yes", text(&phone["id"]))).await.with(0, "removed");
-    cli.run("factor ls").await.with(0, "This account needs a second factor");
+    cli.run(&format!("account factor rm {} --yes", text(&phone["id"]))).await.with(0, "removed");
+    cli.run("account factor ls").await.with(0, "This account needs a second factor");
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -123,7 +123,7 @@ async fn command_goes_on_after_a_proof_at_a_terminal_and_says_what_to_do_elsewhe
     cli.run_with_input(login, &[PASSWORD]).await.with(4, "a passkey, which the command line can't use");
     cli.run_with_input(login, &[PASSWORD, &text(&pia.recovery_codes[0])]).await.with(0, "Signed in as pia");
     cli.run_with_input("login ada --password-stdin", &[PASSWORD]).await.with(0, "");
-    cli.run_with_input("step-up --stdin", &[PASSWORD]).await.with(0, "fresh for up to 5 minutes");
+    cli.run_with_input("account step-up --stdin", &[PASSWORD]).await.with(0, "fresh for up to 5 minutes");
     assert_eq!(cli.protections().await, ["advice", "ok"]);
     let mut ada = AppUser::enrol(&site, &site.caller(&site.sign_in(0, ADMIN, None).await.accepted())).await;
     let code = ada.recovery_codes.pop().unwrap();
@@ -134,23 +134,25 @@ async fn command_goes_on_after_a_proof_at_a_terminal_and_says_what_to_do_elsewhe
     cli.run(MAKE_ADMINISTRATOR).await.with(3, NEEDS_PROOF).with(3, "run `charter account step-up`");
     let secret = token.secret().unwrap();
     cli.run_with_variable(MAKE_ADMINISTRATOR, "CHARTER_TOKEN", secret).await.with(3, "not a token");
-    cli.run_with_variable("step-up", "CHARTER_TOKEN", secret).await.with(5, "no_session");
+    cli.run_with_variable("account step-up", "CHARTER_TOKEN", secret).await.with(5, "no_session");
     let mut declining = cli.on_terminal(MAKE_ADMINISTRATOR);
     declining.answer(CODE_PROMPT, "").await;
     declining.until(NEEDS_PROOF).await;
     declining.end().await.with(3, "cancelled");
 
     // It polls the backup with the session that replaced the first one.
-    let mut backup = cli.on_terminal("backup");
+    let mut backup = cli.on_terminal("system backup");
     backup.answer(CODE_PROMPT, &ada.app.unused_code(&site)).await;
     backup.end().await.with(0, ".backup");
     cli.run(MAKE_ADMINISTRATOR).await.with(0, "");
-    cli.run("eligibility give pia --role administrator --requires-proof").await.with(0, "a fresh proof");
-    assert_eq!(cli.json("factor ls --for pia").await.as_array().unwrap().len(), 2);
-    cli.run("factor rm --all --for pia --yes").await.with(0, "pia has no second factor now");
+    cli.run("request eligibility give pia --role administrator --requires-proof")
+        .await
+        .with(0, "a fresh proof");
+    assert_eq!(cli.json("account factor ls --for pia").await.as_array().unwrap().len(), 2);
+    cli.run("account factor rm --all --for pia --yes").await.with(0, "pia has no second factor now");
 
     let old = ada.session.secret().unwrap();
-    let mut given = cli.command("step-up");
+    let mut given = cli.command("account step-up");
     given.env("CHARTER_TOKEN", old).env("CHARTER_ONE_TIME_CODE", ada.recovery_codes.pop().unwrap());
     let printed = Conversation::through_pipes(given).end().await.with(0, "Store this secret").data;
     assert!(is_signed_in(&site.caller(&json!({"secret": printed.trim()}))).await);
@@ -176,9 +178,9 @@ async fn user_of_a_provider_steps_up_there_and_stays_the_same_user() {
         run.end().await
     };
     at_provider("login --oidc", "grace").await.with(0, "Signed in as grace");
-    at_provider("step-up", "other").await.with(3, "as another user");
-    at_provider("step-up", "grace").await.with(0, "fresh for up to 5 minutes");
-    assert_eq!(cli.json("whoami").await["user"]["username"], "grace");
-    assert_eq!(cli.json("session ls").await.as_array().unwrap().len(), 1);
-    cli.run("factor add").await.with(1, "cancelled: no factor was added");
+    at_provider("account step-up", "other").await.with(3, "as another user");
+    at_provider("account step-up", "grace").await.with(0, "fresh for up to 5 minutes");
+    assert_eq!(cli.json("account whoami").await["user"]["username"], "grace");
+    assert_eq!(cli.json("account session ls").await.as_array().unwrap().len(), 1);
+    cli.run("account factor add").await.with(1, "cancelled: no factor was added");
 }

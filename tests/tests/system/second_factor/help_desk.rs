@@ -58,7 +58,8 @@ async fn check_recovery(site: &mut Site) {
     let lost = AppUser::enrol(site, &site.ada).await;
     site.sign_in(0, ADMIN, None).await.refused(401, "second_factor_required");
     site.stop_servers();
-    let recovery = site.installation.run(&["recover-admin", "--username", ADMIN, "--keep-password"]).unwrap();
+    let recovery =
+        site.installation.run(&["system", "recover-admin", "--username", ADMIN, "--keep-password"]).unwrap();
     let notes = String::from_utf8_lossy(&recovery.stderr);
     assert!(recovery.status.success() && notes.contains("The second factors of ada were removed"), "{notes}");
     site.start_stopped_servers().await;

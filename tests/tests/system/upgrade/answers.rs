@@ -72,7 +72,7 @@ pub(super) async fn restore_backup(fixture: &Fixture) -> UpgradedServer {
     let backup = ending_in(".backup");
     let keys = ending_in(".keys");
     let installation = fixture.with_wrapping_key(Installation::new(DatabaseKind::Sqlite).unwrap());
-    installation.run_ok(&["restore", &backup, "--keys", &keys, "--keep-passwords"]).unwrap();
+    installation.run_ok(&["system", "restore", &backup, "--keys", &keys, "--keep-passwords"]).unwrap();
     UpgradedServer::start(installation, files).await
 }
 
@@ -82,7 +82,8 @@ async fn import_export(fixture: &Fixture) -> UpgradedServer {
     let installation = fixture.with_wrapping_key(Installation::new(DatabaseKind::Sqlite).unwrap());
     let log = files.path("export/log.ndjson");
     let secrets = installation.secret_file("secrets.ndjson", &files.read("export/secrets.ndjson")).unwrap();
-    let import = ["replay", "import", log.to_str().unwrap(), "--secrets", secrets.to_str().unwrap()];
+    let import =
+        ["system", "replay", "import", log.to_str().unwrap(), "--secrets", secrets.to_str().unwrap()];
     installation.run_ok(&import).unwrap();
     check_log_and_state(&installation, fixture);
     UpgradedServer::start(installation, files).await

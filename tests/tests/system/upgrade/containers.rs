@@ -54,7 +54,9 @@ async fn check_features(upgraded: &UpgradedServer, fixture: &Fixture) {
 async fn restore(files: Files) -> UpgradedServer {
     let installation = Installation::new(DatabaseKind::Sqlite).unwrap();
     let place = files.path("backup");
-    installation.run_ok(&["restore", "--backups", place.to_str().unwrap(), "--keep-credentials"]).unwrap();
+    installation
+        .run_ok(&["system", "restore", "--backups", place.to_str().unwrap(), "--keep-credentials"])
+        .unwrap();
     UpgradedServer::start(installation, files).await
 }
 
@@ -88,7 +90,7 @@ async fn segments_continue_on_the_timeline() {
 
     upgraded.run("group create later");
 
-    let head = format!("-{:020}-", upgraded.json("log show")["head"].as_u64().unwrap());
+    let head = format!("-{:020}-", upgraded.json("audit log show")["head"].as_u64().unwrap());
     let has_segment = async || {
         let mut names =
             fs::read_dir(&place).unwrap().map(|it| it.unwrap().file_name().into_string().unwrap());

@@ -62,7 +62,8 @@ impl Target<'_> {
 }
 
 fn check_game_server(upgraded: &UpgradedServer, name: &str, backups: usize) {
-    let get = |path: &str| upgraded.json(&format!("module call minetest GET servers/{name}{path}"));
+    let get =
+        |path: &str| upgraded.json(&format!("application module call minetest GET servers/{name}{path}"));
     let settings = &get("")["settings"];
     assert_eq!((&settings["motd"], &settings["max_users"]), (&json!("Moin ⚓"), &json!(7)), "{}", get(""));
     assert_eq!(get("/files/rules"), "be kind");
@@ -125,15 +126,15 @@ async fn agent_connects_with_its_folder_and_modules_keep_their_data() {
         // The fixture lacks the programs of its modules.
         for module in ["acl", "minetest"] {
             let program = companion(&format!("charter-module-{module}")).unwrap();
-            upgraded.run(&format!("module upgrade {module} {}", program.display()));
+            upgraded.run(&format!("application module upgrade {module} {}", program.display()));
         }
-        let jobs = "module call minetest GET servers/island/jobs";
+        let jobs = "application module call minetest GET servers/island/jobs";
         assert_eq!(upgraded.json(jobs)["items"][0]["state"], "queued");
 
         // The node of the newer fixture has its certificate from a wrapped authority that has been replaced since.
         let _agent = start_agent(&upgraded);
 
-        upgraded.until_printed("agent ls", "connected").await;
+        upgraded.until_printed("system agent ls", "connected").await;
         let has_run = async || upgraded.json(jobs)["items"][0]["state"] == "succeeded";
         eventually("the queued job has run", TIMEOUT_SECONDS, has_run).await.unwrap();
         check_game_server(&upgraded, "survival", 1);

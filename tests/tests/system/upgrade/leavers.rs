@@ -24,7 +24,9 @@ async fn check_features(upgraded: &UpgradedServer) {
 async fn restore(files: Files) -> UpgradedServer {
     let installation = Installation::new(DatabaseKind::Sqlite).unwrap();
     let place = files.path("backup");
-    installation.run_ok(&["restore", "--backups", place.to_str().unwrap(), "--keep-credentials"]).unwrap();
+    installation
+        .run_ok(&["system", "restore", "--backups", place.to_str().unwrap(), "--keep-credentials"])
+        .unwrap();
     start(installation, files).await
 }
 
@@ -35,7 +37,7 @@ async fn check_own_store(installation: Installation, fixture: &Fixture) {
     let upgraded = start(installation, files).await;
     check_features(&upgraded).await;
     upgraded.run("group create later");
-    upgraded.run("backup");
+    upgraded.run("system backup");
     upgraded.server.stop().unwrap();
 
     restore(upgraded.files).await.run("group show later");
@@ -50,7 +52,7 @@ async fn retained_names_and_take_over_hold_on_sqlite() {
 #[ignore = "needs PostgreSQL: make test SUITE=databases"]
 async fn retained_names_and_take_over_hold_on_postgres() {
     let installation = restore_dump(&POSTGRES_0_6);
-    installation.run_ok(&["migrate"]).unwrap();
+    installation.run_ok(&["system", "migrate"]).unwrap();
     check_own_store(installation, &POSTGRES_0_6).await;
 }
 

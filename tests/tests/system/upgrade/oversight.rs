@@ -61,16 +61,16 @@ fn check_evidence(upgraded: &UpgradedServer) {
 
 /// Without `--key`, the checkpoint is verified with the generations of the key that the store has.
 fn check_first_checkpoint(upgraded: &UpgradedServer) {
-    upgraded.run("replay verify --checkpoint audit/first.checkpoint");
+    upgraded.run("system replay verify --checkpoint audit/first.checkpoint");
     upgraded.run(&format!(
-        "replay verify --checkpoint audit/first.checkpoint --key {}",
+        "system replay verify --checkpoint audit/first.checkpoint --key {}",
         key_in(upgraded, "first.key")
     ));
 }
 
 async fn check_recorded_decisions(upgraded: &UpgradedServer) {
     check_answers(upgraded, DECISIONS).await;
-    let allowed = upgraded.json("decisions --user noor --object server:harbour --verdict allow");
+    let allowed = upgraded.json("audit decisions --user noor --object server:harbour --verdict allow");
     assert_eq!(allowed[0]["permission"], "minecraft.console.read", "{allowed}");
     let same_question =
         json!({"user": "noor", "permission": "minecraft.console.read", "object": "server:harbour"});
@@ -107,10 +107,11 @@ async fn evidence_and_keys_work_after_a_restore() {
 #[test]
 fn wrapped_keys_do_not_open_with_another_wrapping_key() {
     let installation = copy_data_folder(&SQLITE_5);
-    installation.run_ok(&["replay", "prove", "--offset", "1"]).unwrap();
+    installation.run_ok(&["system", "replay", "prove", "--offset", "1"]).unwrap();
     installation.secret_file("wrapping.key", &"b".repeat(64)).unwrap();
 
-    let refusal = installation.run_ok(&["replay", "prove", "--offset", "1"]).unwrap_err().to_string();
+    let refusal =
+        installation.run_ok(&["system", "replay", "prove", "--offset", "1"]).unwrap_err().to_string();
 
     assert!(refusal.contains("wrapped by a key that was not given"), "{refusal}");
 }
@@ -137,7 +138,7 @@ async fn pending_request_and_open_review_are_answered_at_their_time() {
 async fn sign_ins_are_listed_at_their_time() {
     let upgraded = UpgradedServer::soon_after(&SQLITE_5).await;
 
-    let sign_ins = upgraded.json("sign-in ls --for noor");
+    let sign_ins = upgraded.json("audit sign-in ls --for noor");
 
     assert_eq!([&sign_ins[0]["method"], &sign_ins[0]["outcome"]], ["password", "accepted"]);
 }

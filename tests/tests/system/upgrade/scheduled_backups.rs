@@ -20,7 +20,9 @@ fn backups_among(files: &Files) -> Vec<PathBuf> {
 async fn check_newest_backup(files: Files) {
     let installation = Installation::new(DatabaseKind::Sqlite).unwrap();
     let folder = files.path("backup");
-    installation.run_ok(&["restore", "--backups", folder.to_str().unwrap(), "--keep-passwords"]).unwrap();
+    installation
+        .run_ok(&["system", "restore", "--backups", folder.to_str().unwrap(), "--keep-passwords"])
+        .unwrap();
 
     let restored = UpgradedServer::start(installation, files).await;
     check_answers(&restored, ANSWERS).await;
@@ -61,7 +63,7 @@ async fn schedule_continues_on_sqlite() {
 #[ignore = "needs PostgreSQL: make test SUITE=databases"]
 async fn schedule_continues_on_postgres() {
     let installation = restore_dump(&POSTGRES_0_4);
-    installation.run_ok(&["migrate"]).unwrap();
+    installation.run_ok(&["system", "migrate"]).unwrap();
 
     check_schedule_continues(installation, Files::of(&POSTGRES_0_4)).await;
 }

@@ -84,7 +84,7 @@ impl UpgradedServer {
 
     pub(super) async fn on_postgres(fixture: &Fixture) -> Self {
         let installation = restore_dump(fixture);
-        installation.run_ok(&["migrate"]).unwrap();
+        installation.run_ok(&["system", "migrate"]).unwrap();
         Self::start(installation, Files::of(fixture)).await
     }
 

@@ -36,7 +36,7 @@ spec:
       containers:
         - name: migrate
           {{- include "charter.container" . | nindent 10 }}
-          args: [migrate]
+          args: [system, migrate]
           env:
             {{- if .Values.postgresql.secret }}
             - {name: CHARTER_DATABASE_URL, valueFrom: {{ include "charter.fromSecret" .Values.postgresql }}}

@@ -1,4 +1,4 @@
-//! `charter context`: manages the servers and sign-ins that are stored on this machine. Never prints a secret.
+//! `charter account context`: manages the servers and sign-ins that are stored on this machine. Never prints a secret.
 
 use crate::{
     app::App,

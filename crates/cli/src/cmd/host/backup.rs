@@ -1,4 +1,4 @@
-//! `charter backup`: requests a backup from the server, takes one on the host, verifies a backup file, or lists
+//! `charter system backup`: requests a backup from the server, takes one on the host, verifies a backup file, or lists
 //! the backups.
 
 mod list;

@@ -1,4 +1,4 @@
-//! `charter clock`: shows a server's clock beside its time of decisions, and confirms that the clock is right.
+//! `charter system clock`: shows a server's clock beside its time of decisions, and confirms that the clock is right.
 
 use crate::{
     app::App,

@@ -1,4 +1,4 @@
-//! `charter config`: checks the server's configuration file without starting anything, and shows the effective
+//! `charter system config`: checks the server's configuration file without starting anything, and shows the effective
 //! configuration.
 
 use crate::{

@@ -1,4 +1,4 @@
-//! `charter catalog`: registers the permissions and object types of a module from one document, and prints
+//! `charter application catalog`: registers the permissions and object types of a module from one document, and prints
 //! them as source code.
 
 use super::catalog_types::{Language, Names, parse_go_package};

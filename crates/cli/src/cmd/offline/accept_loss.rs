@@ -1,4 +1,4 @@
-//! `charter accept-loss`: shows which events a log has lost, and records that the operator goes on without them.
+//! `charter system accept-loss`: shows which events a log has lost, and records that the operator goes on without them.
 
 use crate::{
     app::App,
@@ -27,7 +27,7 @@ pub(crate) struct Args {
 pub(crate) async fn run(app: &App, args: Args) -> Outcome {
     let location = args.store.location()?;
     let mut bus = None;
-    if let Some(config) = args.nats.config("charter accept-loss")? {
+    if let Some(config) = args.nats.config("charter system accept-loss")? {
         match connect_now_or_later(&config, false).await? {
             (connected, None) => bus = Some(connected),
             (_, Some(error)) => app.out.warn(&format!("Not examined: the stream: {}.", error_chain(&error))),

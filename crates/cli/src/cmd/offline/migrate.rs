@@ -1,4 +1,4 @@
-//! `charter migrate`: brings a store's schema up to date, or only reports whether it is.
+//! `charter system migrate`: brings a store's schema up to date, or only reports whether it is.
 
 use crate::{
     app::App,

@@ -1,4 +1,4 @@
-//! `charter replay`: tools for a whole log. They verify and fold it, export it as lines of JSON, and import it into
+//! `charter system replay`: tools for a whole log. They verify and fold it, export it as lines of JSON, and import it into
 //! another store together with its secrets.
 
 mod as_of;

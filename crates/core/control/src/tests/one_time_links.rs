@@ -164,7 +164,8 @@ async fn mailed_invitation_link_activates_account_once() {
     let text = email.text.expose();
     assert!(text.contains(&format!("https://charter.example/invitation#{}", link.expose())), "{text}");
     assert!(
-        !text.contains('?') && text.contains("charter invitation accept --server https://charter.example/")
+        !text.contains('?')
+            && text.contains("charter user invitation accept --server https://charter.example/")
     );
     assert_eq!(
         fixture.control.accounts().sign_in("alice", secret(PASSWORD)).await.unwrap_err(),

@@ -10,7 +10,8 @@ pub(super) fn require_timeable(inner: &EngineState, events: &[Event]) -> Result<
         _ => false,
     };
     if events.iter().any(gives_timed_access) && inner.clock.fault() == Some(ClockFault::LogAhead) {
-        let reason = "the log is ahead of the clock, so access with an end has to wait: see `charter clock`";
+        let reason =
+            "the log is ahead of the clock, so access with an end has to wait: see `charter system clock`";
         return Err(CommandError::Unavailable { reason });
     }
     Ok(())

@@ -54,7 +54,7 @@ impl Server {
         std::fs::write(data.path().join("catalog.json"), catalog.to_string())?;
         install(
             data.path(),
-            &["integration create application --folder application --catalog catalog.json"],
+            &["application create application --folder application --catalog catalog.json"],
         )?;
         Self::on(data, &[])
     }
@@ -199,7 +199,7 @@ impl<'a> Operator<'a> {
     /// Creates the account while no server runs.
     pub(super) fn recover(program: &'a Path, folder: &'a Path, store: &[&str]) -> anyhow::Result<Self> {
         let operator = Self { program, folder, password: uuid::Uuid::new_v4().to_string() };
-        operator.run(0, &[&["recover-admin --username bench"], store].concat().join(" "))?;
+        operator.run(0, &[&["system recover-admin --username bench"], store].concat().join(" "))?;
         Ok(operator)
     }
 
@@ -209,7 +209,7 @@ impl<'a> Operator<'a> {
 
     pub(super) fn create_token(&self, port: u16, options: &str) -> anyhow::Result<String> {
         let created: Value =
-            serde_json::from_slice(&self.run(port, &format!("token create load -o json{options}"))?)?;
+            serde_json::from_slice(&self.run(port, &format!("account token create load -o json{options}"))?)?;
         Ok(created["secret"].as_str().context("a new token has a secret")?.to_owned())
     }
 

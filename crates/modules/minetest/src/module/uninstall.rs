@@ -71,7 +71,7 @@ fn way_out(nodes: &[Node], id: &str) -> String {
     let name = nodes.iter().find(|node| node.id == id).map_or(id, |node| &node.name);
     format!(
         "Start the agent of {name}, and enroll it again if it was revoked; or give the node up with \
-         `charter agent rm {name}`, which leaves its games and worlds there"
+         `charter system agent rm {name}`, which leaves its games and worlds there"
     )
 }
 

@@ -59,7 +59,7 @@ pub(crate) fn read(path: &Path, part: &Part) -> Result<Vec<u8>> {
     if length > READ_BYTES_MAX {
         return Err(Error::invalid(format!(
             "the file has {size} bytes, and a response at most 15 MiB: use `offset` and `length`, as \
-             `charter module call --parts` does"
+             `charter application module call --parts` does"
         )));
     }
     file.seek(SeekFrom::Start(part.offset))?;

@@ -19,7 +19,7 @@
 //! ```
 //!
 //! A user is an external id, a username or an id. An object is `type:id`, and a subject `user:…` or `group:…`. A
-//! permission is a text, or the type that `charter catalog types rust` prints.
+//! permission is a text, or the type that `charter application catalog types rust` prints.
 
 mod access_requests;
 mod arguments;

@@ -81,7 +81,7 @@ pub enum CertificateFault {
     )]
     Superseded,
     /// A backup was restored.
-    #[error("the node is suspended since a restore: `charter agent rotate` admits it again")]
+    #[error("the node is suspended since a restore: `charter system agent rotate` admits it again")]
     Suspended,
 }
 

@@ -73,7 +73,7 @@ impl Feature for Integrations {
     fn undo_advice(_: IntegrationEvent<'_>) -> Option<UndoAdvice> {
         Some(UndoAdvice {
             code: "integration",
-            text: "a change of an integration can't be undone: use `charter integration`",
+            text: "a change of an integration can't be undone: use `charter application`",
         })
     }
 }

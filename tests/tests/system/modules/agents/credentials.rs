@@ -18,7 +18,7 @@ use tonic::{Code, Status, Streaming};
 const BOUND: Duration = Duration::from_secs(5);
 
 fn token(fixture: &Fixture, name: &str) -> Token {
-    Token::parse(fixture.cli(&format!("agent enroll {name} -q")).as_bytes()).unwrap()
+    Token::parse(fixture.cli(&format!("system agent enroll {name} -q")).as_bytes()).unwrap()
 }
 
 fn new_key() -> NodeKey {
@@ -121,7 +121,7 @@ async fn one_credential_for_200_uses(servers: usize) {
         );
         tokens.push(token.expose());
     }
-    let log = fixture.fleet.installation().run_ok(&["replay", "export"]).unwrap();
+    let log = fixture.fleet.installation().run_ok(&["system", "replay", "export"]).unwrap();
     assert_eq!(log.matches("agent.enrolled").count(), tokens.len());
     let written = log + &fixture.fleet.server(0).unwrap().output();
     assert!(tokens.iter().all(|token| !written.contains(&token[4..40])));
@@ -146,22 +146,22 @@ async fn restore_revives_no_token_and_no_certificate() {
     let kept = Enrolled::new(&fixture, "kept").await;
     let stolen = Enrolled::new(&fixture, "stolen").await;
     let token = token(&fixture, "late");
-    let backup: Value = serde_json::from_str(&fixture.cli("backup -q -o json")).unwrap();
+    let backup: Value = serde_json::from_str(&fixture.cli("system backup -q -o json")).unwrap();
     let keys = [(); 200].map(|()| new_key());
     assert_eq!(race(fixture.agent_addresses(), token, &keys).await.iter().flatten().count(), 1);
-    fixture.cli("agent revoke stolen --yes");
+    fixture.cli("system agent revoke stolen --yes");
     fixture.fleet.kill(0).unwrap();
 
     let restored = Installation::new(DatabaseKind::Postgres).unwrap().with_agents(1).unwrap();
     let [file, key_file] = ["file", "keys_file"].map(|member| backup["result"][member].as_str().unwrap());
-    restored.run_ok(&["restore", file, "--keys", key_file, "--keep-passwords"]).unwrap();
+    restored.run_ok(&["system", "restore", file, "--keys", key_file, "--keep-passwords"]).unwrap();
     let server = charter_tests::Server::start(&restored).await.unwrap();
     fixture.admin = server.sign_in(charter_tests::ADMIN, PASSWORD).await.unwrap();
     for result in race(restored.agent_addresses(), token, &keys).await {
         assert_eq!(result.unwrap_err().code(), Code::Unauthenticated);
     }
-    fixture.until_printed("agent ls", "kept suspended").await;
-    fixture.cli("agent rotate kept");
+    fixture.until_printed("system agent ls", "kept suspended").await;
+    fixture.cli("system agent rotate kept");
     let address = &restored.agent_addresses()[0];
     assert!(next(&mut kept.attach(address).await.unwrap(), Some).await.rotate);
     assert!(stolen.attach(address).await.unwrap_err().message().contains("suspended"));
@@ -312,11 +312,11 @@ async fn parallel_rotations_have_one_successor_and_raise_the_alarm() {
             .map(tonic::Response::into_inner)
     };
     assert!(rotate(0).await.is_none(), "no rotation is due");
-    fixture.cli("agent rotate eu-1");
+    fixture.cli("system agent rotate eu-1");
     let results = tokio::join!(rotate(0), rotate(1));
     assert_ne!(results.0.is_some(), results.1.is_some());
     assert_eq!(tokio::join!(rotate(0), rotate(1)), results);
-    fixture.until_printed("agent ls", "its key may have been copied").await;
+    fixture.until_printed("system agent ls", "its key may have been copied").await;
     agent.attach(&addresses[1]).await.unwrap();
 }
 
@@ -354,7 +354,7 @@ async fn agent_gets_only_its_own_work_and_nothing_about_users() {
     }
     let waiting = fixture.queue(&finn, "restart", 600).await;
     fixture.until_job(&finn, &waiting, "queued").await;
-    let cancel = |job: &str| fixture.try_cli(&finn, &format!("agent cancel-job {job}"));
+    let cancel = |job: &str| fixture.try_cli(&finn, &format!("system agent cancel-job {job}"));
     assert!(!cancel(&job.id).0, "it is another user's");
     assert!(cancel(waiting.as_str().unwrap()).0);
     fixture.until_printed("audit --events -q --actor finn", "restart on node eu-1 was cancelled").await;

@@ -82,14 +82,14 @@ impl Node {
             .stdin(Stdio::piped())
             .spawn()
             .unwrap();
-        let token = fixture.cli(&format!("agent enroll {} -q", self.name));
+        let token = fixture.cli(&format!("system agent enroll {} -q", self.name));
         child.stdin.take().unwrap().write_all(token.as_bytes()).unwrap();
         assert!(child.wait().unwrap().success());
     }
 
     async fn start(&mut self, fixture: &Fixture) {
         self.process = Some(self.command("run").spawn().unwrap());
-        fixture.until_printed("agent ls", &format!("{} connected", self.name)).await;
+        fixture.until_printed("system agent ls", &format!("{} connected", self.name)).await;
     }
 
     /// Returns whether the agent exited in order.
@@ -113,7 +113,7 @@ impl Fixture {
 
     /// Installs the module, and lets olga create `survival` on the node. Returns that user.
     async fn create_server_on_node(&self) -> Caller {
-        self.cli(&format!("module install {}", self.program()));
+        self.cli(&format!("application module install {}", self.program()));
         fs::write(self.data().join("host.toml"), "default_node = 'eu-1'").unwrap();
         let olga = self.user("olga").await;
         self.cli("grant allow olga -p NAME.server.create --on global");

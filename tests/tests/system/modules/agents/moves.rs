@@ -18,7 +18,11 @@ impl Fixture {
             "{}",
             response.body
         );
-        self.until_printed("module call NAME GET servers/survival", &format!(r#""state":"{state}""#)).await;
+        self.until_printed(
+            "application module call NAME GET servers/survival",
+            &format!(r#""state":"{state}""#),
+        )
+        .await;
         self.call(&self.admin, "GET servers/survival", Value::Null, 200).await
     }
 }
@@ -108,18 +112,18 @@ async fn downloaded_backup_brings_a_world_back_after_the_loss_of_its_node() {
     fixture.call(&finn, &restore, Value::Null, 403).await;
     fixture.call(&olga, &format!("PUT {backup}"), json!(""), 403).await;
 
-    fixture.refused(&format!("module call NAME GET {backup}"), "--parts");
+    fixture.refused(&format!("application module call NAME GET {backup}"), "--parts");
     let file = fixture.folder.path().join("world.tar");
     let mut download = fixture.fleet.installation().command().unwrap();
     download.env("CHARTER_SERVER", olga.url()).env("CHARTER_TOKEN", olga.secret().unwrap());
-    download.args(["module", "call", "minetest", "GET", &backup, "--parts"]);
+    download.args(["application", "module", "call", "minetest", "GET", &backup, "--parts"]);
     assert!(download.stdout(fs::File::create(&file).unwrap()).status().unwrap().success());
 
-    fixture.cli("agent rm eu-1 --yes");
+    fixture.cli("system agent rm eu-1 --yes");
     let spare = Node::connected("eu-2", &fixture).await;
     fixture.call(&fixture.admin, MOVE, json!({"node": "eu-2"}), 410).await;
     fixture.call(&fixture.admin, MOVE, json!({"node": "eu-2", "empty": true}), 200).await;
-    fixture.cli(&format!("module call NAME PUT {backup} --parts --file {}", file.display()));
+    fixture.cli(&format!("application module call NAME PUT {backup} --parts --file {}", file.display()));
     fixture.call(&olga, &restore, Value::Null, 200).await;
     fixture.call(&olga, "POST servers/survival/start", json!({}), 200).await;
     assert_eq!(console("privs finn").await["succeeded"], true);

@@ -118,7 +118,7 @@ async fn each_job_runs_at_most_once_and_its_user_learns_the_outcome() {
     story.game_answers_after_starts(4).await;
 
     let job = story.during_a_restart(|story| assert!(!story.node.end("KILL"))).await;
-    story.fixture.until_printed("agent ls", "eu-1 offline").await;
+    story.fixture.until_printed("system agent ls", "eu-1 offline").await;
     story.node.start(&story.fixture).await;
     story.fixture.until_job(&story.olga, &job, "unknown").await;
     // The start went on without the agent, and the next one has taken its game over.

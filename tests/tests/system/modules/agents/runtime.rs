@@ -57,7 +57,7 @@ async fn game_runs_its_mod_within_limits_and_is_restarted_as_its_policy_says() {
     assert!(fs::read_to_string(format!("/proc/{}/limits", game())).unwrap().contains(" 67108864 "));
 
     signal(game(), "KILL").unwrap();
-    fixture.until_printed("module call NAME GET servers/survival", r#""crashes":1"#).await;
+    fixture.until_printed("application module call NAME GET servers/survival", r#""crashes":1"#).await;
     fixture.until_game_answers().await;
     let before = game();
     signal(fixture.processes("charter-runtime-minetest")[0], "KILL").unwrap();
@@ -71,19 +71,19 @@ async fn game_runs_its_mod_within_limits_and_is_restarted_as_its_policy_says() {
     let folder = fs::read_dir(node.data().join("servers")).unwrap().next().unwrap().unwrap().path();
     assert!(fs::read_to_string(folder.join("log")).unwrap().contains("the world is saved"));
     node.change_settings(|settings| settings.replace("unsupervised_seconds = 0\n", LEASE));
-    fixture.until_printed("agent ls", "offline").await;
-    fixture.refused("module uninstall NAME --yes", "server survival: the node is not connected");
+    fixture.until_printed("system agent ls", "offline").await;
+    fixture.refused("application module uninstall NAME --yes", "server survival: the node is not connected");
     let settings = fs::read(node.data().join("host.toml")).unwrap();
     fs::write(node.data().join("host.toml"), "adress = 1").unwrap();
     node.start(&fixture).await;
     fs::write(node.data().join("host.toml"), settings).unwrap();
-    fixture.until_printed("agent ls", "minetest").await;
+    fixture.until_printed("system agent ls", "minetest").await;
     fixture.until_game_answers().await;
     fixture.call(&olga, "PATCH servers/survival", json!({"restart": "never"}), 200).await;
     signal(game(), "KILL").unwrap();
-    fixture.until_printed("module call NAME GET servers/survival", r#""crashes":2"#).await;
+    fixture.until_printed("application module call NAME GET servers/survival", r#""crashes":2"#).await;
     assert!(fixture.processes("minetestserver").is_empty());
-    fixture.cli("module uninstall NAME --yes");
+    fixture.cli("application module uninstall NAME --yes");
     assert!(!folder.exists());
 }
 
@@ -96,12 +96,12 @@ async fn node_keeps_its_servers_when_enrolled_again_but_not_when_removed() {
     let game = fixture.processes("minetestserver");
     let before = identity();
     assert!(!node.command("run").status().unwrap().success(), "a second agent shares no folder");
-    fixture.cli("agent rotate eu-1");
+    fixture.cli("system agent rotate eu-1");
     eventually("the key is new", 60, async || identity() != before).await.unwrap();
     assert_eq!(fs::metadata(node.folder.join("identity.json")).unwrap().permissions().mode() & 0o777, 0o600);
 
-    fixture.refused("agent enroll eu-1", "revoke it before");
-    fixture.cli("agent revoke eu-1 --yes");
+    fixture.refused("system agent enroll eu-1", "revoke it before");
+    fixture.cli("system agent revoke eu-1 --yes");
     fixture.call(&olga, "POST servers/survival/restart", json!({}), 409).await;
     node.enroll(&fixture, fixture.agent_addresses());
     fixture.until_game_answers().await;
@@ -110,7 +110,7 @@ async fn node_keeps_its_servers_when_enrolled_again_but_not_when_removed() {
     eventually("the game stops", 60, async || fixture.processes("minetestserver").is_empty()).await.unwrap();
 
     fixture.call(&olga, "POST servers", json!({"name": "survival"}), 201).await;
-    fixture.cli("agent rm eu-1 --yes");
+    fixture.cli("system agent rm eu-1 --yes");
     node.enroll(&fixture, fixture.agent_addresses());
     fixture.call(&olga, "POST servers/survival/start", json!({}), 410).await;
     fixture.call(&olga, "DELETE servers/survival", Value::Null, 204).await;
@@ -129,11 +129,11 @@ async fn agent_with_a_wrong_clock_enrolls_and_rotates() {
         let mut node = Node::new(&fixture, &launcher, "");
         node.enroll(&fixture, fixture.agent_addresses());
         node.start(&fixture).await;
-        fixture.cli("agent rotate eu-1");
-        fixture.until_printed("agent show eu-1 -o yaml", "rotation_due: false").await;
-        fixture.until_printed("agent ls", "connected").await;
+        fixture.cli("system agent rotate eu-1");
+        fixture.until_printed("system agent show eu-1 -o yaml", "rotation_due: false").await;
+        fixture.until_printed("system agent ls", "connected").await;
         assert!(node.end("TERM"));
-        fixture.cli("agent rm eu-1 --yes");
+        fixture.cli("system agent rm eu-1 --yes");
     }
 }
 
@@ -142,7 +142,7 @@ async fn agent_with_a_wrong_clock_enrolls_and_rotates() {
 async fn module_reaches_no_runtime_and_no_job_of_another_module() {
     let (mut fixture, _node, _) = with_node(1, "").await;
     fixture.module = "echo";
-    fixture.cli(&format!("module install {}", fixture.program()));
+    fixture.cli(&format!("application module install {}", fixture.program()));
     fixture.call(&fixture.admin, "POST servers", json!({"name": "own"}), 201).await;
     let node = fixture.admin.get("/api/v1/agents/eu-1").await.unwrap().body["id"].take();
     let job = |key: &str, object: &str| json!({"node": node, "permission": key, "object": object, "action": "start", "expires_in_seconds": 60});

@@ -14,7 +14,7 @@ async fn game_outlives_its_agent_but_not_its_lease() {
     signal(games[0], "STOP").unwrap();
     for end in ["KILL", "TERM"] {
         node.end(end);
-        fixture.until_printed("agent ls", "offline").await;
+        fixture.until_printed("system agent ls", "offline").await;
         node.start(&fixture).await;
         fixture.until_game_answers().await;
         fixture.call(&olga, "POST servers/survival/console", json!({"command": "status"}), 200).await;
@@ -24,7 +24,7 @@ async fn game_outlives_its_agent_but_not_its_lease() {
 
     node.change_settings(|settings| settings.replace(LEASE, "unsupervised_seconds = 10\n"));
     signal(games[0], "KILL").unwrap();
-    fixture.until_printed("module call NAME GET servers/survival", r#""crashes":1"#).await;
+    fixture.until_printed("application module call NAME GET servers/survival", r#""crashes":1"#).await;
     fixture.until_game_answers().await;
     let folder = node.server_folders().remove(0);
     let lease = || fs::read(folder.join("world/charter/lease")).unwrap();
@@ -43,20 +43,20 @@ async fn uninstallation_names_what_it_cannot_reach_and_what_it_leaves() {
     node.change_settings(|settings| settings.replace(LEASE, "unsupervised_seconds = 600\n"));
     let olga = fixture.create_server_on_node().await;
     fixture.call(&olga, "POST servers/survival/start", json!({}), 200).await;
-    let shown = fixture.cli("agent show eu-1");
+    let shown = fixture.cli("system agent show eu-1");
     assert!(shown.contains(" until 2") && !shown.contains('{'), "{shown}");
 
     fixture.fleet.catch_up().await.unwrap();
     // This server does not run the module.
     fixture.admin = fixture.fleet.admin(1).unwrap();
-    fixture.cli("agent revoke eu-1 --yes");
-    let preview = "module uninstall NAME --preview";
+    fixture.cli("system agent revoke eu-1 --yes");
+    let preview = "application module uninstall NAME --preview";
     fixture.until_printed(preview, "would be refused: server survival: the node is not connected").await;
-    fixture.refused("module uninstall NAME --yes", "stays installed: server survival");
-    assert!(fixture.cli("module show NAME").contains("`charter agent rm eu-1`"));
-    fixture.cli("agent rm eu-1 --yes");
+    fixture.refused("application module uninstall NAME --yes", "stays installed: server survival");
+    assert!(fixture.cli("application module show NAME").contains("`charter system agent rm eu-1`"));
+    fixture.cli("system agent rm eu-1 --yes");
     fixture.until_printed(preview, "leaves server survival on the removed node").await;
-    assert!(fixture.cli("module uninstall NAME --yes").contains("It left server survival"));
+    assert!(fixture.cli("application module uninstall NAME --yes").contains("It left server survival"));
     fixture.until_printed("audit --events -q", "on the removed node").await;
 
     node.end("TERM");
@@ -79,8 +79,8 @@ async fn new_servers_go_to_nodes_and_are_found_there_after_a_loss() {
     fixture.call(&olga, "PUT servers/island/files/rules", json!("be kind"), 204).await;
 
     fs::remove_dir_all(fixture.data().join("placements")).unwrap();
-    fixture.refused("module call NAME POST servers/island/start", "find-servers");
-    fixture.refused("module call NAME DELETE servers/island", "find-servers");
+    fixture.refused("application module call NAME POST servers/island/start", "find-servers");
+    fixture.refused("application module call NAME DELETE servers/island", "find-servers");
     fixture.call(&olga, "PATCH servers/island", json!({"motd": "hello"}), 409).await;
     fixture.call(&fixture.admin, "POST servers/island/move", json!({"node": "files"}), 409).await;
     fixture.call(&olga, "POST find-servers", Value::Null, 403).await;

@@ -1,4 +1,4 @@
-//! `charter replay diff` and `simulate`: which users gained and lost which permissions, and what commands would do,
+//! `charter system replay diff` and `simulate`: which users gained and lost which permissions, and what commands would do,
 //! from the log alone. Nothing is written, and the names of users stay encrypted.
 
 use super::{

@@ -1,4 +1,4 @@
-//! `charter replay import`: imports an exported log, and its secrets, into another store. Both files are read
+//! `charter system replay import`: imports an exported log, and its secrets, into another store. Both files are read
 //! completely before anything is created: on a part of them, a server would start and continue with another history.
 
 use super::{open_reader, tool_failure, verify};

@@ -1,4 +1,4 @@
-//! `charter replay prove` and `check-proof`: prove that an event is in the log to a person who neither has the log nor
+//! `charter system replay prove` and `check-proof`: prove that an event is in the log to a person who neither has the log nor
 //! trusts its operator.
 
 use super::{
