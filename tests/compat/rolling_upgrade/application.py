@@ -16,8 +16,8 @@ def create_users_and_documents(client: Charter) -> dict[str, str]:
     """Returns Charter's id for each name."""
     changes: list[Change] = [{"user": {"external_id": user}} for user in USERS]
     for document in DOCUMENTS:
-        key = document.removeprefix("doc:")
-        changes.append({"object": {"type": "doc", "external_id": key, "parent": "folder:docs"}})
+        key = document.removeprefix("page:")
+        changes.append({"object": {"type": "page", "external_id": key, "parent": "folder:wiki"}})
     return dict(zip(USERS + DOCUMENTS, [result.id for result in client.apply(changes) if result.id], strict=True))
 
 
@@ -25,8 +25,8 @@ def lengthen_history(client: Charter) -> None:
     """Creates and deletes documents, so that new tables take a while to build."""
     for batch in range(10):
         keys = [f"draft-{batch}-{number}" for number in range(500)]
-        client.apply([{"object": {"type": "doc", "external_id": key, "parent": "folder:docs"}} for key in keys])
-        client.apply([{"object": {"type": "doc", "external_id": key}, "remove": True} for key in keys])
+        client.apply([{"object": {"type": "page", "external_id": key, "parent": "folder:wiki"}} for key in keys])
+        client.apply([{"object": {"type": "page", "external_id": key}, "remove": True} for key in keys])
 
 
 def send(client: Charter, share: Share, gives: bool, key: str) -> str:

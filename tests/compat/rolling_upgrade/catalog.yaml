@@ -1,7 +1,7 @@
-namespace: docs
+namespace: wiki
 permissions:
-  - {key: docs.doc.read, description: Read a document, object_types: [doc]}
-  - {key: docs.doc.create, description: Create a document, object_types: [folder]}
-  - {key: docs.doc.manage, description: Rename or delete a document, object_types: [doc]}
+  - {key: wiki.page.read, description: Read a document, object_types: [page]}
+  - {key: wiki.page.create, description: Create a document, object_types: [folder]}
+  - {key: wiki.page.manage, description: Rename or delete a document, object_types: [page]}
 object_types:
-  - {name: doc, read: docs.doc.read, create: docs.doc.create, manage: docs.doc.manage}
+  - {name: page, read: wiki.page.read, create: wiki.page.create, manage: wiki.page.manage}

@@ -39,7 +39,7 @@ class Installation:
         first.set_up(new)
         self.questions = json.loads(first.run(new, "demo", "--company", "-o", "json"))
         catalog = str(Path(__file__).with_name("catalog.yaml"))
-        token = first.record(new, "application", "create", "docs", "--folder", "docs", "--catalog", catalog)["secret"]
+        token = first.record(new, "application", "create", "wiki", "--folder", "wiki", "--catalog", catalog)["secret"]
         with application.connect(first, token) as client:
             self.ids = application.create_users_and_documents(client)
             application.lengthen_history(client)
@@ -97,7 +97,7 @@ class Installation:
         print(f"Before the new server was ready, `/readyz` refused with {sorted(first.not_ready)}.")
         self.phase("new+old")
         self.lists.compare(second, first)
-        store.expect_two_versions(first, self.new)
+        store.expect_tables_of_both_releases(second, first, self.new)
         second.stop()
         self.phase("new+down")
         wait_for_tables(first, self.new, self.load.commands[-1].version)
@@ -137,7 +137,7 @@ class Installation:
         server.run(self.new, "system", "restore", backup["file"], "--keys", backup["keys_file"], "--keep-passwords")
         server.start(self.new)
         server.sign_in(self.new)
-        token = server.record(self.new, "account", "token", "create", "restored", "--for", "docs")["secret"]
+        token = server.record(self.new, "account", "token", "create", "restored", "--for", "wiki")["secret"]
         version = backup["offset"]
         with application.connect(server, token) as client:
             application.expect_answers(client, shares_at(commands, version))

@@ -3,9 +3,9 @@
 from collections.abc import Iterable
 from typing import NamedTuple
 
-PERMISSION = "docs.doc.read"
+PERMISSION = "wiki.page.read"
 USERS = ["alice", "bob", "carol"]
-DOCUMENTS = [f"doc:{number}" for number in range(6)]
+DOCUMENTS = [f"page:{number}" for number in range(6)]
 
 
 class Share(NamedTuple):

@@ -61,7 +61,7 @@ pub(crate) async fn of(api: &Api, path: &str, body: &Value) -> Result<Effects, E
 async fn without_lockouts(api: &Api, path: &str, body: &Value) -> Result<Effects, Error> {
     let caller: CurrentUser = api.get("/user/me", &[]).await?;
     let mut found = preview(api, path, body, None).await?;
-    let refused = found.summary.as_mut().and_then(|summary| summary.refused_requests.take());
+    let refused = found.summary.refused_requests.take();
     let mut rows: BTreeMap<_, (Vec<_>, Vec<_>)> = BTreeMap::new();
     let mut loses_sight = false;
     for change in found.changes.iter().filter(|change| !change.does_not_apply) {
@@ -73,7 +73,7 @@ async fn without_lockouts(api: &Api, path: &str, body: &Value) -> Result<Effects
     }
     let access =
         rows.into_iter().map(|((user, path), (gains, loses))| AccessChange { user, path, gains, loses });
-    let summary = found.summary.iter().flat_map(|summary| api.narrator().describe_summary(summary)).collect();
+    let summary = api.narrator().describe_summary(&found.summary);
     Ok(Effects {
         summary,
         refused_requests: refused.map(|refused| api.narrator().describe_refused_requests(&refused)),

@@ -8,10 +8,22 @@ use utoipa::ToSchema;
 /// What a client sends to fill an empty installation with a made-up company.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, ToSchema)]
 pub struct DemoPlan {
+    /// The applications of the company. They come first, because only a recent sign-in can create them.
+    #[serde(default)]
+    pub applications: Vec<DemoApplication>,
     /// What an administrator sends. Each stage needs the ones before it.
     pub stages: Vec<DemoStage>,
     /// What people of the company ask for afterwards. Each has to be signed in for that.
     pub escalations: Vec<DemoEscalation>,
+}
+
+/// An application of the company.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, ToSchema)]
+pub struct DemoApplication {
+    /// The body of `POST /integrations`, whose response has the application's token.
+    pub request: crate::IntegrationCreate,
+    /// The bodies of `POST /changes` that the application then sends with that token.
+    pub changes: Vec<Value>,
 }
 
 /// A part of a plan.

@@ -111,7 +111,7 @@ pub use decision_log::{
     RecordedDecision, RecordedDecisionList, RecordedExplanation, RefusedRequest, RefusedRequests,
     UnknownUseCause, UnseenDecisions, UseState,
 };
-pub use demo::{DemoEscalation, DemoPlan, DemoRequest, DemoSignIn, DemoStage};
+pub use demo::{DemoApplication, DemoEscalation, DemoPlan, DemoRequest, DemoSignIn, DemoStage};
 pub use escalation_denies::{EscalationDenies, EscalationDeny};
 pub use escalations::{
     Eligibility, EligibilityCreate, EligibleAccess, Escalation, EscalationApproval, EscalationCreate,

@@ -1,6 +1,7 @@
 //! The company's application `docs`, in which its customers keep their documents. It is the application of the README.
 
-use charter_api_types::CatalogDocument;
+use charter_api_types::{DemoApplication, IntegrationCreate};
+use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 
 const CATALOG: &str = include_str!("../../../../examples/documents/catalog.yaml");
@@ -25,19 +26,25 @@ pub struct Application;
 
 impl Application {
     /// Its name, which is also that of its folder.
-    pub const NAME: &str = "docs";
+    const NAME: &str = "docs";
 
-    /// Returns its permissions and roles.
-    ///
-    /// # Errors
-    /// If the file that is built in is malformed.
-    pub fn catalog() -> Result<CatalogDocument, charter_yaml::Error> {
-        charter_yaml::read(CATALOG, charter_yaml::no_member)
+    /// Returns the requests that create it, and each customer with its users and documents.
+    pub(crate) fn plan() -> Result<DemoApplication, charter_yaml::Error> {
+        let request = IntegrationCreate {
+            name: Self::name()?,
+            folder: Self::name()?,
+            catalog: charter_yaml::read(CATALOG, charter_yaml::no_member)?,
+            acts_for: Vec::new(),
+            quota: None,
+        };
+        Ok(DemoApplication {
+            request,
+            changes: CUSTOMERS.iter().map(|customer| json!({"changes": items_of(customer)})).collect(),
+        })
     }
 
-    /// Returns the bodies of `POST /changes` that create each customer with its users and documents.
-    pub fn changes() -> Vec<Value> {
-        CUSTOMERS.iter().map(|customer| json!({"changes": items_of(customer)})).collect()
+    fn name<T: DeserializeOwned>() -> Result<T, charter_yaml::Error> {
+        charter_yaml::read(Self::NAME, charter_yaml::no_member)
     }
 
     /// Returns the bodies of the checks of one day. The last check is refused, because a viewer may not edit.

@@ -1,7 +1,12 @@
 //! Expands the description to the whole company.
 
-use crate::description::{Description, Folder, Grant, Person};
-use charter_api_types::{CatalogDocument, CeilingTerms, DemoEscalation, EligibilityCreate, RoleCreate};
+use crate::{
+    Application,
+    description::{Description, Folder, Grant, Person},
+};
+use charter_api_types::{
+    CatalogDocument, CeilingTerms, DemoApplication, DemoEscalation, EligibilityCreate, RoleCreate,
+};
 
 const DESCRIPTION: &str = include_str!("company.yaml");
 const CATALOG: &str = include_str!("../../../cli/examples/minecraft.yaml");
@@ -16,6 +21,8 @@ const SHARED_NUMBER: usize = 6;
 /// Everything in the company. Each list is in an order in which it can be created.
 #[derive(Debug)]
 pub struct Company {
+    /// The application `docs`, with its customers.
+    pub application: DemoApplication,
     /// The permissions and object types, in the namespace `minecraft`.
     pub catalog: CatalogDocument,
     /// The people, without the administrator who creates them.
@@ -68,7 +75,7 @@ impl Company {
     /// Returns the company.
     ///
     /// # Errors
-    /// If one of the two files that are built in is malformed.
+    /// If one of the files that are built in is malformed.
     pub fn new() -> Result<Self, charter_yaml::Error> {
         let description: Description = charter_yaml::read(DESCRIPTION, charter_yaml::no_member)?;
         let generated = generated_people(&description);
@@ -76,6 +83,7 @@ impl Company {
         let mut objects = objects(&description);
         let shares = give_out_staging_servers(&mut objects, &generated);
         Ok(Self {
+            application: Application::plan()?,
             catalog: charter_yaml::read(CATALOG, charter_yaml::no_member)?,
             people: [description.people, generated].concat(),
             groups,

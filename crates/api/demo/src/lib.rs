@@ -13,3 +13,4 @@ pub use application::Application;
 pub use company::{Company, Group, Object};
 pub use description::{Grant, Person, Status};
 pub use past::{PAST_DAYS, PastStep};
+pub use plan::GAME_PANEL;

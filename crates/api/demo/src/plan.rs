@@ -2,9 +2,11 @@
 
 use crate::{Company, Grant, Object, Person, Status};
 use charter_api_types::{DemoPlan, DemoRequest, DemoStage, GrantCreate};
-use charter_events::{Effect, Timestamp};
+use charter_events::{CorePermission, Effect, Timestamp};
 use serde_json::{Value, json};
 
+/// The username of the service that sends the checks of the game servers.
+pub const GAME_PANEL: &str = "game-panel";
 const HOUR_SECONDS: u32 = 3_600;
 
 impl Company {
@@ -30,8 +32,13 @@ impl Company {
             in_order(self.objects.iter().filter(is_folder).map(create_object)),
             concurrent(self.objects.iter().filter(|object| !is_folder(object)).map(create_object)),
             in_order([self.access(now)].into_iter().chain(eligibilities).chain(ceilings).chain(suspensions)),
+            in_order(game_panel()),
         ];
-        DemoPlan { stages, escalations: self.escalations.clone() }
+        DemoPlan {
+            applications: vec![self.application.clone()],
+            stages,
+            escalations: self.escalations.clone(),
+        }
     }
 
     /// Returns one request for all grants, seals and owners.
@@ -60,6 +67,16 @@ fn in_order(requests: impl Iterator<Item = DemoRequest>) -> DemoStage {
 
 fn concurrent(requests: impl Iterator<Item = DemoRequest>) -> DemoStage {
     DemoStage { concurrent: true, requests: requests.collect() }
+}
+
+fn game_panel() -> impl Iterator<Item = DemoRequest> {
+    let service = json!({"username": GAME_PANEL, "display_name": "Game panel", "kind": "service"});
+    let subject = format!("user:{GAME_PANEL}");
+    let permissions = [CorePermission::DecisionRead.as_str()];
+    let allow =
+        |scope| post("/grants", json!({"subject": subject, "permissions": permissions, "scope": scope}));
+    // A platform-wide grant does not reach the player data, whose inheritance is off.
+    [post("/users", service), allow("global"), allow("folder:eu-production-player-data")].into_iter()
 }
 
 fn create_person(person: &Person) -> DemoRequest {

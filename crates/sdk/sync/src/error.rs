@@ -29,7 +29,7 @@ pub enum Error {
     /// A repair got no response, so the server may still carry it out.
     #[error("a repair got no response: {0}")]
     Unconfirmed(ClientError),
-    #[error("the server's response lacks `{0}`: upgrade the server first")]
+    #[error("the server's response lacks `{0}`")]
     Response(&'static str),
 }
 

@@ -17,6 +17,8 @@ const randomText = () => crypto.getRandomValues(new Uint32Array(5)).join("-");
 export class CompanyLoader {
   private plan?: Schema<"DemoPlan">;
   private readonly sent = new Set<Schema<"DemoRequest">>();
+  /** The tokens of the applications that exist already. */
+  private readonly tokens = new Map<Schema<"DemoApplication">, string>();
   /** With it, a request whose response was lost changes nothing again. */
   private readonly key = randomText();
 
@@ -24,6 +26,7 @@ export class CompanyLoader {
   async run(report: (done: number, total: number) => void): Promise<string[]> {
     if (!this.plan) await refuseUnlessEmpty();
     this.plan ??= await read(get("/demo/company"));
+    for (const application of this.plan.applications ?? []) await this.createApplication(application);
     const total = this.plan.stages.flatMap((stage) => stage.requests).length;
     for (const [number, { concurrent, requests }] of this.plan.stages.entries()) {
       const waiting = [...requests.entries()].filter(([, request]) => !this.sent.has(request));
@@ -47,6 +50,14 @@ export class CompanyLoader {
       );
     }
     return leftOut;
+  }
+
+  /** The changes state what shall exist, so sending them again after a failure changes nothing. */
+  private async createApplication(application: Schema<"DemoApplication">) {
+    const create = async () => (await send(post("/integrations", { body: application.request }))).response.secret;
+    const token = this.tokens.get(application) ?? (await create());
+    this.tokens.set(application, token);
+    for (const body of application.changes) await sendAs(token, { method: "POST", path: "/api/v1/changes", body });
   }
 }
 

@@ -126,7 +126,7 @@ pub(crate) async fn diff(request: AuthenticatedRequest) -> ApiResult<dto::DiffRe
         changes = to_access_changes(&request, &sides, &found.rows).await;
     }
     let wanted = SummaryRequest { filter, looks_ahead: false, hides_others: false, page };
-    let summary = Some(access_summary(&sides, wanted).await?.summary);
+    let summary = access_summary(&sides, wanted).await?.summary;
     require_still_allowed(&request).await?;
     let [from, to] = versions;
     Ok(ApiResponse::ok(

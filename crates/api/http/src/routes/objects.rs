@@ -55,7 +55,7 @@ pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<dto::Object
     let items = views.iter().map(|view| folders.object(view, &names)).collect();
     let types = request.policy.object_types().map(|known| known.definition);
     let mut listed = types.filter(|it| type_name.is_none_or(|name| name == it.name.as_str()));
-    let complete = Some(listed.all(|it| request.reads_everywhere_with(&it.read)));
+    let complete = listed.all(|it| request.reads_everywhere_with(&it.read));
     Ok(ApiResponse::ok(request.policy.version(), dto::ObjectList { items, next, total, complete }))
 }
 

@@ -5,13 +5,15 @@ use super::dev_server::first_administrator;
 use crate::{
     app::App,
     client::{ApiResponse, Client},
-    cmd::{set_up::demo_company::send_stages, shared::times::now},
+    cmd::{
+        set_up::demo_company::{create_application, send_stages},
+        shared::times::now,
+    },
     exit::{Outcome, ResultExt},
     output::text_of,
 };
 use charter_api_types::{DemoSignIn, Secret, SessionStarted, TokenIssued};
-use charter_demo::{Application, Company, PAST_DAYS, PastStep};
-use charter_events::CorePermission;
+use charter_demo::{Application, Company, GAME_PANEL, PAST_DAYS, PastStep};
 use charter_input::parse_duration;
 use charter_server::{DemoServer, Options, Reporter, shutdown_signal};
 use reqwest::Method;
@@ -20,7 +22,6 @@ use std::sync::Arc;
 use uuid::Uuid;
 
 const ADMINISTRATOR: &str = "ada";
-const GAME_PANEL: &str = "game-panel";
 
 /// Runs until SIGINT or SIGTERM, and then deletes the data.
 pub(super) async fn run(app: &App, options: Options, reporter: Arc<dyn Reporter>) -> Outcome<()> {
@@ -48,9 +49,9 @@ async fn fill_and_serve(app: &App, server: &DemoServer) -> Outcome<()> {
         )
         .await?;
     let company = Company::new().context("read the company")?;
+    let docs = create_application(&administrator, &company.application).await?;
     send_stages(app, &administrator, company.plan(now()).stages).await?;
-    let programs =
-        Programs { panel: game_panel(&administrator).await?, docs: application(&administrator).await? };
+    let programs = Programs { panel: game_panel(&administrator).await?, docs };
     live_through_past(server, &company, &programs).await?;
     for escalation in &company.escalations {
         as_person(server, &escalation.user, None).await?.post("/escalations", &escalation.request).await?;
@@ -84,31 +85,12 @@ struct Programs {
     docs: Client,
 }
 
-/// Creates the application, which then creates its customers.
-async fn application(administrator: &Client) -> Outcome<Client> {
-    let catalog = Application::catalog().context("read the application's catalog")?;
-    let new = json!({"name": Application::NAME, "folder": Application::NAME, "catalog": catalog});
-    let created = administrator.post("/integrations", &new).await?;
-    let secret = created.body.get("secret").map(|secret| Secret::new(text_of(secret)));
-    let application = Client::new(administrator.server().to_owned(), secret, None)?;
-    for changes in Application::changes() {
-        application.post("/changes", &changes).await?;
-    }
-    Ok(application)
-}
-
-/// Creates the service that sends the company's checks.
+/// Returns a client with a new token of the service that sends the company's checks.
 async fn game_panel(administrator: &Client) -> Outcome<Client> {
-    let service = json!({"username": GAME_PANEL, "display_name": "Game panel", "kind": "service"});
-    administrator.post("/users", &service).await?;
-    let permissions = [CorePermission::DecisionRead.as_str()];
-    // A platform-wide grant does not reach the player data, whose inheritance is off.
-    for scope in ["global", "folder:eu-production-player-data"] {
-        let grant = json!({"subject": "user:game-panel", "permissions": permissions, "scope": scope});
-        administrator.post("/grants", &grant).await?;
-    }
-    let token: TokenIssued =
-        administrator.post("/users/game-panel/tokens", &json!({"name": "Production"})).await?.parse()?;
+    let token: TokenIssued = administrator
+        .post(&format!("/users/{GAME_PANEL}/tokens"), &json!({"name": "Production"}))
+        .await?
+        .parse()?;
     Client::new(administrator.server().to_owned(), Some(token.secret), None)
 }
 

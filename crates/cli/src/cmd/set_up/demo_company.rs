@@ -5,7 +5,10 @@ use crate::{
     client::{Client, route},
     exit::{Failure, Outcome, ResultExt},
 };
-use charter_api_types::{DemoEscalation, DemoPlan, DemoRequest, DemoStage, ResetLink, SessionStarted};
+use charter_api_types::{
+    DemoApplication, DemoEscalation, DemoPlan, DemoRequest, DemoStage, IntegrationCreated, ResetLink,
+    SessionStarted,
+};
 use reqwest::{Method, StatusCode};
 use serde_json::json;
 use std::time::Duration;
@@ -19,8 +22,13 @@ const TRIES_MAX: u32 = 60;
 /// Creates the company in an empty installation.
 pub(super) async fn create(app: &App, client: &Client) -> Outcome<()> {
     let plan: DemoPlan = client.get("/demo/company", &[]).await?.parse()?;
+    for application in &plan.applications {
+        create_application(client, application).await?;
+    }
     send_stages(app, client, plan.stages).await?;
-    app.out.note("Created a made-up company: 300 people, 25 groups and 2,000 objects in 4 regions.");
+    app.out.note(
+        "Created a made-up company: 300 people, 25 groups, 2,000 objects in 4 regions, and an application.",
+    );
     for escalation in &plan.escalations {
         // An installation may allow no passwords. The company is of use without its open requests.
         if let Err(failure) = ask_as_requester(client, escalation).await {
@@ -28,6 +36,16 @@ pub(super) async fn create(app: &App, client: &Client) -> Outcome<()> {
         }
     }
     Ok(())
+}
+
+/// Creates an application, which then creates its customers. Returns a client with the application's token.
+pub(crate) async fn create_application(administrator: &Client, plan: &DemoApplication) -> Outcome<Client> {
+    let created: IntegrationCreated = administrator.post("/integrations", &plan.request).await?.parse()?;
+    let application = Client::new(administrator.server().to_owned(), Some(created.secret), None)?;
+    for changes in &plan.changes {
+        application.post("/changes", changes).await?;
+    }
+    Ok(application)
 }
 
 pub(crate) async fn send_stages(app: &App, client: &Client, stages: Vec<DemoStage>) -> Outcome<()> {

@@ -23,7 +23,7 @@ pub(crate) fn show_preview(app: &App, preview: &Value) -> Outcome {
     }
     let mut preview: PreviewResponse =
         serde_json::from_value(preview.clone()).context("understand the server's response")?;
-    let overruled = preview.summary.as_mut().and_then(|summary| summary.overruled.take());
+    let overruled = preview.summary.overruled.take();
     let mut warnings = preview.warnings.iter().map(|warning| format!("warning: {warning}"));
     if let Some(overruling) = overruled.and_then(|_| warnings.next()) {
         app.out.warn(&overruling);
@@ -63,12 +63,7 @@ fn event_types(preview: &PreviewResponse) -> String {
 /// Says who would gain and lose by a previewed change.
 pub(crate) fn access_text(preview: &PreviewResponse) -> String {
     let eligibilities = preview.eligibilities.as_ref().map_or(&[][..], |changes| &changes.items);
-    match &preview.summary {
-        Some(summary) => summary_text::with_eligibilities(summary, eligibilities).join("\n"),
-        None => {
-            "The server is too old to say who gains and loses. `-o json` has the single changes.".to_owned()
-        }
-    }
+    summary_text::with_eligibilities(&preview.summary, eligibilities).join("\n")
 }
 
 /// Describes what a change would do.
@@ -92,7 +87,7 @@ pub(crate) fn preview_text(preview: &PreviewResponse) -> String {
     let unlisted = preview.event_count.saturating_sub(preview.events.len() as u64);
     text.extend((unlisted > 0).then(|| format!("  … and {unlisted} more events\n")));
     // The summary has already named an overruled deny, which is the first warning.
-    let overrules = preview.summary.as_ref().is_some_and(|summary| summary.overruled.is_some());
+    let overrules = preview.summary.overruled.is_some();
     let warnings = preview.warnings.iter().skip(usize::from(overrules));
     text.extend(warnings.map(|warning| format!("warning: {warning}\n")));
     text.trim_end().to_owned()
@@ -125,10 +120,7 @@ pub(crate) async fn warn_of_gains(app: &App, client: &Client, path: &str) -> Out
         }
         Err(failure) => return Err(failure),
     };
-    let Some(summary) = preview.parse::<PreviewResponse>()?.summary else {
-        app.out.warn("warning: it is not known whether a deny ends: the server is too old to say");
-        return Ok(());
-    };
+    let summary = preview.parse::<PreviewResponse>()?.summary;
     if !summary.exact {
         app.out.warn("warning: not everything was compared, so users may gain access because a deny ends");
     }

@@ -4,7 +4,7 @@ use super::session::{Session, Whose};
 use crate::{
     charter::{Charter, CharterError},
     program::{describe, warn},
-    settings::{UserName, UserNames},
+    settings::UserNames,
 };
 use anyhow::ensure;
 use charter_api_types::{CurrentUser, Escalation};
@@ -35,7 +35,7 @@ impl<'a> Account<'a> {
 
     /// The name that the connector binds for this user.
     fn bound_name(&self) -> Option<String> {
-        let names = self.me.names.clone().unwrap_or_default();
+        let names = &self.me.names;
         self.session.settings.cluster_name(&UserNames {
             username: self.me.user.username.as_deref(),
             external_id: names.external_id.as_deref(),
@@ -45,12 +45,7 @@ impl<'a> Account<'a> {
 
     /// That has to be the name that the cluster has verified.
     pub(super) async fn require_same_user(&self) -> anyhow::Result<()> {
-        let settings = &self.session.settings;
         let verified = &self.session.user.name;
-        ensure!(
-            self.me.names.is_some() || settings.user_name == UserName::Username,
-            "the Charter server is older than this plug-in, and does not tell your names: have it upgraded"
-        );
         ensure!(
             self.bound_name().as_ref() == Some(verified),
             "the cluster knows you as `{verified}`, and that is not the name of the Charter user `{}`: \

@@ -160,7 +160,7 @@ pub(crate) async fn preview_uninstall(request: AuthenticatedRequest) -> ApiResul
         role_count: plan.roles.len(),
         roles,
         outlook: modules_of(&request)?.uninstall_outlook(&name).await,
-        summary: Some(summary_of_uninstall(&request, name).await?),
+        summary: summary_of_uninstall(&request, name).await?,
     };
     Ok(ApiResponse::ok(policy.version(), preview))
 }

@@ -93,7 +93,7 @@ fn preview_text(preview: &UninstallPreview, response: &ApiResponse) -> String {
         }
         None => text += "- may be refused, or leave something behind: the module has not said\n",
     }
-    text.extend(preview.summary.iter().flat_map(summary_text::whole).map(|line| line + "\n"));
+    text.extend(summary_text::whole(&preview.summary).into_iter().map(|line| line + "\n"));
     text
 }
 
