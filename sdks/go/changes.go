@@ -139,7 +139,7 @@ func (c *Client) PutRole(ctx context.Context, slug string, permissions ...string
 }
 
 // PutRoleAt is like PutRole, but does nothing once the application has stated a higher revision. So a process of an
-// earlier release that starts late takes no permission away.
+// earlier revision that starts late takes no permission away.
 func (c *Client) PutRoleAt(ctx context.Context, revision uint32, slug string, permissions ...string) error {
 	return c.putRole(ctx, RoleItem{Slug: slug, Permissions: &permissions, Revision: &revision})
 }

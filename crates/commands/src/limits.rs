@@ -54,7 +54,7 @@ pub struct Limits {
     pub access_requests_a_day: usize,
     /// Whether an access request is refused without a reason.
     pub access_requests_need_reason: bool,
-    /// Whether an undo and the apply of a set begin with an event that says so. Earlier builds stop at those.
+    /// Whether an undo and the apply of a set begin with an event that says so.
     pub writes_history_events: bool,
     /// The steps for which the operator demands a fresh proof.
     pub proof_demands: BTreeSet<ProofDemand>,

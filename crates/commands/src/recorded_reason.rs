@@ -1,5 +1,5 @@
-//! The beginning of a recorded reason that says what its command is for: an undo, or the apply of a set. Followers of
-//! earlier builds would stop at an event with a member for that. Only this file writes and reads these forms, and
+//! The beginning of a recorded reason that says what its command is for: an undo, or the apply of a set. Only this
+//! file writes and reads these forms, and
 //! `purpose.rs` checks each use of them.
 
 use crate::refusal::{Code, Refusal};

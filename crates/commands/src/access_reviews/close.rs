@@ -115,8 +115,7 @@ fn add_close(
         Some(UnansweredItem { item: item.number, cause: Some(remaining.to_cause()) })
     };
     let mut step = review.next_step();
-    // End with an empty event, which tells this check from the narrower check of release 0.4.0. A new member or type of
-    // event would stop the followers of that release.
+    // End with an empty event, which tells this check from the narrower check that stored reviews may have.
     let end_of_check: Option<&[&ReviewItem]> = (!checked.is_empty()).then_some(&[]);
     for items in checked.chunks(AccessReview::ITEMS_OF_CHECK_EVENT).chain(end_of_check) {
         let unanswered = items.iter().filter_map(remains).collect();

@@ -47,7 +47,7 @@ impl ApplyCatalog {
         for types in chunks(others, type_bytes) {
             events.push(ObjectTypesRegistered { namespace: self.namespace.clone(), types }.into());
         }
-        // Container types have their own event type, so that an earlier release stops instead of misjudging them.
+        // Container types have their own event type, so that a reader which does not know them stops.
         for types in chunks(containers, type_bytes) {
             events.push(ContainerTypesRegistered { namespace: self.namespace.clone(), types }.into());
         }

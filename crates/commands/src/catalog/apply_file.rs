@@ -63,7 +63,7 @@ impl ApplyCatalogFile {
     }
 
     /// Whether a higher revision has been applied. The file is then accepted and changes nothing, so that a process of
-    /// the earlier release can still start.
+    /// the application's earlier revision can still start.
     pub fn is_outdated(&self, policy: &Policy) -> bool {
         self.describes_application() && self.revision.unwrap_or_default() < self.recorded_revision(policy)
     }

@@ -84,7 +84,7 @@ fn require_may_share_with_all(
     )
 }
 
-/// Returns the event that has to precede the first use of a built-in group, at which followers of earlier builds stop.
+/// Returns the event that has to precede the first use of a built-in group.
 /// `None` for one that is in the log, and for any other group.
 pub(crate) fn first_use(policy: &Policy, id: GroupId) -> Result<Option<Event>, Refusal> {
     let Some(group) = policy.built_in_group(id).filter(|_| policy.group(id).is_none()) else {

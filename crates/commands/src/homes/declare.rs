@@ -27,7 +27,7 @@ impl Decide for DeclareHome {
         if policy.is_home(folder.id) {
             return Ok(CommandEvents::unchanged());
         }
-        // Refuse if a group or role already has this home's slug prefix, which earlier releases did not reserve.
+        // Refuse if a group or role already has this home's slug prefix, as one in a stored log may.
         // Otherwise the folder's managers would gain control of that group or role, and so of its grants.
         if policy.has_groups_or_roles(folder.id) {
             let detail =

@@ -139,8 +139,7 @@ pub async fn resolve_version(
     Ok(ResolvedVersion { head, now: time.unwrap_or(head.recorded_at) })
 }
 
-/// The `via` of a restore that has taken over the old store's whole log. The mark is in the envelope, because followers
-/// of earlier releases stop at an unknown member of a payload.
+/// The `via` of a restore that has taken over the old store's whole log.
 pub const COMPLETE_RESTORE: Via = Via::Import;
 
 /// Whether an event records a restore that may have lost events.

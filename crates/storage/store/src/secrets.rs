@@ -429,7 +429,7 @@ pub enum LinkDelivery {
     Shown,
 }
 
-/// Stores, backups and servers of earlier builds have the delivery in the column `last_used`, which a link does not
+/// Stores and backups have the delivery in the column `last_used`, which a link does not
 /// need otherwise. Only these two functions know how.
 impl LinkDelivery {
     /// Reads the delivery of a stored link.

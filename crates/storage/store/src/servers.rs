@@ -29,14 +29,14 @@ pub struct Lease {
     /// The policy version that the server currently evaluates.
     pub version: Offset,
     /// The event types that the server can read, each as `grant.issued.v1`. Other types are not written while the
-    /// server is running. The list also has notes about the server, because earlier builds ignore unknown entries.
+    /// server is running. The list also has notes about the server.
     pub event_types: Vec<String>,
     /// The server counts as running until just before this time.
     pub expires_at: Timestamp,
 }
 
 impl Lease {
-    /// A command on the host, such as a backup, lists this among its event types. Earlier builds ignore it there.
+    /// A command on the host, such as a backup, lists this among its event types.
     pub const ANSWERS_NO_CHECKS: &'static str = "answers_no_checks";
 
     /// Whether the lease belongs to a server, and not to a command that has opened the store for itself.

@@ -68,7 +68,7 @@ impl Fold<'_> {
         Ok(())
     }
 
-    /// A registered type may become a container type. Release 0.5.0 stops at such an event.
+    /// A registered type may become a container type.
     pub(super) fn container_types_registered(&mut self, e: &ContainerTypesRegistered) -> FoldResult {
         for definition in &e.types {
             let name = &definition.name;

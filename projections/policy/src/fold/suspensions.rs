@@ -1,5 +1,4 @@
-//! Derives from ordinary events who has suspended an account, and whether its user has left. A new event type would
-//! stop earlier followers at the moment when access is taken away.
+//! Derives from ordinary events who has suspended an account, and whether its user has left.
 
 use super::Fold;
 use crate::{SessionsEnd, UserStatus, containers::index::UserIx, state::suspensions::Suspension};

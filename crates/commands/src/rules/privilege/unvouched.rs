@@ -1,7 +1,7 @@
 //! Records that an account was opened with a token or session that could not have opened a privileged account.
 //! Otherwise its holder could take an ordinary account in an administrator's name, and wait for a promotion.
 //!
-//! The log names only the actor, and followers of release 0.4.0 have to read these commands. So the record is a change
+//! The log names only the actor. So the record is a change
 //! of the profile that changes nothing, which [`Policy::marks_unvouched_opening`] recognises.
 
 use super::opening::opened_accounts;

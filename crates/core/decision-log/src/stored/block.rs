@@ -2,7 +2,7 @@
 //! positions.
 //!
 //! The first byte is the format. The rest is bincode, so any change of the types here is a new format. Only a new
-//! last variant of an enum is not: earlier releases still read the blocks that lack it.
+//! last variant of an enum is not: stored blocks stay readable.
 
 use super::period::{PeriodId, row_number};
 use crate::{

@@ -32,7 +32,7 @@ impl Charter {
     }
 
     /// Like [`Self::put_role`], but does nothing once the application has stated a higher revision. So a process of an
-    /// earlier release that starts late takes no permission away.
+    /// earlier revision that starts late takes no permission away.
     pub async fn put_role_at(
         &self,
         revision: u32,

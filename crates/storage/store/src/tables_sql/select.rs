@@ -162,7 +162,7 @@ impl Select {
                 self.values.push(Param::Ids(ids.clone()));
                 let name = quoted(column.name);
                 let at = self.values.len();
-                // Not `= ANY`: older servers search such an array linearly for each row.
+                // Not `= ANY`: older versions of PostgreSQL search such an array linearly for each row.
                 let _ = match self.dialect {
                     Dialect::Postgres => write!(self.text, "{name} IN (SELECT unnest(${at}::uuid[]))"),
                     Dialect::Sqlite => write!(

@@ -1,7 +1,6 @@
 //! What the subject of an ended or revoked item still has, and how the close of a review records that.
 //!
-//! A review closes by itself, and followers of earlier releases would stop at a new kind of event. So the record has
-//! the form of an item that stayed, with a cause that only this file writes and reads.
+//! The record has the form of an item that stayed, with a cause that only this file writes and reads.
 
 use crate::digest::writer::DigestWriter;
 use charter_events::{EligibilityId, GrantId, GroupId};
@@ -53,7 +52,7 @@ impl RemainingAccess {
         words.join(" ")
     }
 
-    /// Writes only the sources, because followers of release 0.4.0 read no more, and must reach the same digest.
+    /// Writes only the sources, because the digests of stored logs cover no more.
     pub(super) fn digest(&self, digest: &mut DigestWriter) {
         digest.text(format!("RemainingAccess {{ sources: {:?} }}", self.sources));
     }

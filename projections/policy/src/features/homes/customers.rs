@@ -1,5 +1,5 @@
 //! Recognises customers. A customer is a home with a group `members`, and a ceiling that shuts out everyone else. No
-//! event marks a customer, so the homes that earlier SDKs built from these parts are customers too.
+//! event marks a customer.
 
 use crate::{Policy, work};
 use charter_events::{GroupId, ObjectId, Offset, SlugInHome};
