@@ -8,6 +8,7 @@ mod delegation;
 mod factors;
 mod features;
 mod leavers;
+mod marks;
 mod one_time_code;
 mod oversight;
 mod scheduled_backups;
