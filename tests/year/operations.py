@@ -93,7 +93,7 @@ def wait_for_tables(company: Company) -> None:
 
 def lose_database(company: Company) -> None:
     """Only the backups and NATS survive. An escalation has just begun, so it is likely to end during the outage."""
-    # The trial lacks the last segment but one, so that segment must be later than every whole backup.
+    # The trial lacks the last segment but one, so that segment must end later than every whole backup.
     for _ in range(2):
         staff.write_report(company)
         wait_for_segment(company)

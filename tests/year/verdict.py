@@ -49,11 +49,18 @@ def try_without_a_segment(company: Company, head: int) -> None:
     lost.file.unlink()
     verdict = restore(company, "--backups", str(backups), "--trial", str(trial))
     missing = [{key: it.get(key) for key in ["kind", "first", "last"]} for it in verdict.missing]
-    expected = [{"kind": "events", "first": lost.first, "last": head}]
-    holds = verdict.exit_code == INCOMPLETE and verdict.reach == lost.first - 1 and missing == expected
+    # The server merges small segments, so the lost segment may begin before the end of a whole backup.
+    reach = max(lost.first - 1, *whole_backup_offsets(backups))
+    expected = [{"kind": "events", "first": reach + 1, "last": head}]
+    holds = verdict.exit_code == INCOMPLETE and verdict.reach == reach and missing == expected
     require(Result.VERDICT, holds, f"The log had {head} events. Without {lost}, the trial said {verdict}.")
     shutil.rmtree(backups)
     shutil.rmtree(trial)
+
+
+def whole_backup_offsets(folder: Path) -> list[int]:
+    """A whole backup's name ends with its last offset and a hash."""
+    return [int(file.stem.split("-")[-2]) for file in folder.glob("*.backup")]
 
 
 def segments_in(folder: Path) -> list[Segment]:
