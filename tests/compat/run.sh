@@ -10,6 +10,7 @@ tests='binary_id(charter-cli::cli) & test(/^follow::/)'
 tests+=' | binary_id(charter-tests::system) & test(/^(modules::minetest|actors::agent)::/)'
 tests+=' | test(/^modules::agents::runtime::(every_route|game_runs|node_keeps)/)'
 tests+=' | test(=actors::every_case_holds_on_a_folder)'
+tests+=' | test(=upgrade::features::agent_connects_with_its_folder_and_modules_keep_their_data)'
 
 tests/compat/build.sh "${programs[@]}"
 scripts=$(mktemp -d)
