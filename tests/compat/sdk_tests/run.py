@@ -3,25 +3,12 @@
 import argparse
 import sys
 import tempfile
-import tomllib
 from fnmatch import fnmatchcase
 from pathlib import Path
 
+import breaks
 import mixed_tree
 from parts import PARTS, Outcome
-
-BREAKS = Path(__file__).with_name("breaks.toml")
-
-
-def read_breaks(sdks: str) -> dict[str, str]:
-    """Returns the patterns of the tests that may fail, each with the heading of its upgrade step."""
-    newest_release = (mixed_tree.CHECKOUT / "CHANGELOG.md").read_text().split("\n## ")[1]
-    step_by_pattern: dict[str, str] = {}
-    for step, patterns in tomllib.loads(BREAKS.read_text())[sdks].items():
-        if f"# {step}\n" not in newest_release:
-            raise ValueError(f"{BREAKS.name} names the upgrade step `{step}`, which the changelog lacks")
-        step_by_pattern |= dict.fromkeys(patterns, step)
-    return step_by_pattern
 
 
 def faults_of(part: str, outcome: Outcome, step_by_pattern: dict[str, str]) -> list[str]:
@@ -54,11 +41,13 @@ def main() -> int:
     parts = [part for part in PARTS if fnmatchcase(part, arguments.parts)]
     if not parts:
         parser.error("no part has such a name")
-    step_by_pattern = read_breaks(arguments.sdks)
+    step_by_pattern = breaks.tests_that_may_fail(arguments.sdks)
 
     print(f"The tests of {arguments.release}, with the {arguments.sdks} SDKs:", flush=True)
     with tempfile.TemporaryDirectory() as folder:
         mixed_tree.build(arguments.release, Path(folder), has_current_sdks=arguments.sdks == "current")
+        if arguments.sdks == "current":
+            breaks.follow_upgrade_steps(Path(folder))
         faults = [fault for part in parts for fault in run_part(part, Path(folder), step_by_pattern)]
     for fault in faults:
         print(f"FAILED {fault}", file=sys.stderr)
