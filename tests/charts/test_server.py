@@ -32,7 +32,7 @@ def test_server_on_sqlite_drains_and_keeps_its_data_through_maintenance(node: No
     assert installation.accepts_code_of(server)
     assert installation.answers_checks(server)
     backup = node.folder / "copy.backup"
-    backup.write_text(server.exec(f"cat {installation.charter(server, 'backup -o name')}") + "\n")
+    backup.write_text(server.exec(f"cat {installation.charter(server, 'system backup -o name')}") + "\n")
     installation.charter(server, f"system backup verify {backup}")
 
     server.send(signal.SIGTERM)
@@ -75,7 +75,8 @@ def test_replicas_on_postgresql_and_nats_answer_through_an_upgrade(node: Node) -
 
     installation.charter(first, "user create prometheus --kind service")
     installation.charter(first, "grant allow prometheus -p core.projection.read")
-    scraper = {"Authorization": f"Bearer {installation.charter(first, 'token create scrape --for prometheus')}"}
+    token = installation.charter(first, "account token create scrape --for prometheus")
+    scraper = {"Authorization": f"Bearer {token}"}
     monitor = only("ServiceMonitor", render(SERVER_CHART, values | values_in_manual("monitoring.yaml")))["spec"]
     labels = node.cluster.get("replicas", "service", "charter-servers")["metadata"]["labels"]
     assert monitor["selector"]["matchLabels"].items() <= labels.items()
