@@ -6,11 +6,11 @@ use crate::{
     routes::{Application, Routes},
 };
 use axum::http::header;
-use charter_control::{ClientKey, SESSION_PREFIX};
+use charter_control::ClientKey;
 use charter_events::Identity;
 use charter_http_core::{
     app::App,
-    cookies::{self, GatewayCookie, SEC_FETCH_SITE},
+    cookies::{GatewayCookie, SEC_FETCH_SITE},
     oidc::{to_identity, unix_seconds},
     problem::Problem,
     rate_limit::RequestKind,
@@ -81,7 +81,6 @@ async fn verify(
         Authorization::Unusable => return Err(Problem::unauthenticated()),
         Authorization::Absent | Authorization::Application(_) => match application {
             Some(application) => return by_application_cookie(app, application, request).await,
-            None if routes.accepts_shared_cookie() => shared_cookie(app, request)?,
             None => return Err(Problem::unauthenticated()),
         },
     };
@@ -116,17 +115,6 @@ async fn by_application_cookie(
     let authenticated = app.control.accounts().authenticate_at_gateway(secret, &application.origin).await?;
     app.rate_limiters.check_caller(&authenticated, RequestKind::Check)?;
     Ok(Proof::Caller(authenticated.caller))
-}
-
-/// Returns the session of the dashboard, for an application on Charter's own host.
-fn shared_cookie<'a>(app: &App, request: &'a OriginalRequest) -> Result<&'a str, Problem> {
-    let secret =
-        cookies::read_session(&app.config, &request.headers)?.ok_or_else(Problem::unauthenticated)?;
-    if !secret.starts_with(SESSION_PREFIX) {
-        return Err(Problem::invalid_token());
-    }
-    refuse_other_sites(request)?;
-    Ok(secret)
 }
 
 fn refuse_other_sites(request: &OriginalRequest) -> Result<(), Problem> {

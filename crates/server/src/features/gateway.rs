@@ -75,13 +75,6 @@ impl GatewayArgs {
 
 impl GatewayListener {
     pub(crate) fn warn_about_routes(&self, reporter: &dyn Reporter, control: &ControlPlane) {
-        if self.routes.accepts_shared_cookie() {
-            reporter.warn(
-                "warning: gateways accept the dashboard's cookie, and an application on Charter's host can act in \
-                 Charter as its visitors. Give each application another host, and list them under `applications` in \
-                 the routes. If only programs use them, write `applications: []`.",
-            );
-        }
         if self.routes.provider_audience() == Some("account") {
             reporter.warn(
                 "warning: Keycloak gives the audience `account` to the tokens of all its clients, so gateways accept \

@@ -299,9 +299,7 @@ async fn routes_are_checked_at_the_start_and_explained() {
     }
     let (installation, _) = with_routes(new(), "");
     let server = Server::start(&installation).await.unwrap();
-    let printed =
-        server.wait_for_output("the catalog has no permission `minecraft.server.read`").await.unwrap();
-    assert!(!printed.contains("dashboard's cookie"));
+    server.wait_for_output("the catalog has no permission `minecraft.server.read`").await.unwrap();
     let (admin, alice) = populate(&installation, &server).await;
 
     let manual = include_str!("../../../../docs/integrate/gateways.md");

@@ -208,19 +208,15 @@ async fn servers_of_one_database_take_a_code_once() {
 
 #[tokio::test]
 #[ignore = "tests gateways with real proxies and clients: make test SUITE=protocols"]
-async fn shared_cookie_counts_without_a_list_of_applications() {
+async fn cookie_of_the_dashboard_opens_nothing_without_a_list_of_applications() {
     let (installation, gateway) = with_applications(Installation::new(DatabaseKind::Sqlite).unwrap(), "", "");
     let server = Server::start(&installation).await.unwrap();
     let (_, alice) = populate(&installation, &server).await;
-    server.wait_for_output("warning: gateways accept the dashboard's cookie").await.unwrap();
     let front = Front::proxy("nginx", &gateway).await;
-    let cookies = format!("theme=dark; __Host-charter={}", alice.secret().unwrap());
-    let (status, got) = front.send(SURVIVAL, &[("Cookie", &cookies)]).await;
-    assert_eq!((status, &got["charter-user"], &got["cookie"]), (200, &json!("alice"), &json!("theme=dark")));
-    assert_eq!(
-        front.send(SURVIVAL, &[("Cookie", &cookies), ("Origin", "https://other.example")]).await.0,
-        403
-    );
+    let secret = alice.secret().unwrap();
+
+    assert_eq!(front.send(SURVIVAL, &[("Cookie", &format!("__Host-charter={secret}"))]).await.0, 401);
+    assert_eq!(front.send(SURVIVAL, &[("Authorization", &format!("Bearer {secret}"))]).await.0, 200);
     assert_eq!(front.send(SURVIVAL, &[NAVIGATE]).await.0, 401);
 }
 

@@ -40,8 +40,8 @@ struct File {
 /// The routes, in order. The first one that fits a request counts.
 #[derive(Debug)]
 pub struct Routes {
-    /// By host. `None` if the file has no such list: then the dashboard's cookie counts instead.
-    applications: Option<BTreeMap<String, Application>>,
+    /// By host.
+    applications: BTreeMap<String, Application>,
     provider_audience: Option<String>,
     /// Whether a refused browser is sent to the page on which its user asks for access.
     pub(crate) asks_for_access: bool,
@@ -128,8 +128,7 @@ impl Routes {
         }
         let provider_audience =
             not_blank("provider_audience", file.provider_audience).map_err(InvalidRoutes::Form)?;
-        let addresses = file.applications;
-        let applications = addresses.map(parse_applications).transpose()?;
+        let applications = parse_applications(file.applications.unwrap_or_default())?;
         let extra_methods = file.extra_methods.unwrap_or_default();
         method::check_extra(&extra_methods).map_err(InvalidRoutes::Form)?;
         let mut routes: Vec<Route> = Vec::new();
@@ -152,7 +151,7 @@ impl Routes {
     /// # Errors
     /// What is wrong, if an application could act in Charter or would expose its cookie.
     pub fn check_public_url(&self, public_url: Option<&PublicUrl>) -> Result<(), String> {
-        for Application { origin, host, is_secure } in self.applications.iter().flat_map(BTreeMap::values) {
+        for Application { origin, host, is_secure } in self.applications.values() {
             let charter =
                 public_url.ok_or("`applications` needs `--public-url`, where their users sign in")?;
             let own_host = charter.origin().split_once("://").and_then(|(_, authority)| host_name(authority));
@@ -171,14 +170,9 @@ impl Routes {
         Ok(())
     }
 
-    /// Whether the dashboard's session cookie counts, which browsers send only to applications on Charter's own host.
-    pub const fn accepts_shared_cookie(&self) -> bool {
-        self.applications.is_none()
-    }
-
     /// Returns the application on a host, which may have a port.
     pub(crate) fn application(&self, host: &str) -> Option<&Application> {
-        self.applications.as_ref()?.get(&host_name(host)?)
+        self.applications.get(&host_name(host)?)
     }
 
     /// The audience that a token of the identity provider must have. Without one, such tokens are refused.
