@@ -5,6 +5,7 @@ use crate::{
     ask_for_access,
     authorization::{Authorization, ProviderTokens},
     codes::{self, Code},
+    further_requests::{access_to_destination, refuse_other_protocols},
     identify::{Proof, identify},
     permission::{Purpose, is_allowed},
     request::{Allowed, Answer, KEEP_AUTHORIZATION, OriginalRequest, Outcome, Redirect, USER, USER_ID},
@@ -65,8 +66,8 @@ impl Gateway {
             refuse_reserved_headers(&request.headers)?;
             return sign_in::finish(&self.app, application, request).await.map(Outcome::Redirect);
         }
-        let route = match self.route(request) {
-            Ok(route) => route,
+        let (route, destination) = match self.route_and_destination(request) {
+            Ok(found) => found,
             Err(problem) => {
                 findings.user = self.sender(request).await;
                 return Err(problem);
@@ -81,7 +82,8 @@ impl Gateway {
             has_own_cookie: cookies::has_own(&request.headers),
             authorization: authorization.for_application(),
         };
-        if route.access == Access::Public {
+        let needed = || std::iter::once(&route.access).chain(&destination);
+        if needed().all(|access| *access == Access::Public) {
             return Ok(Outcome::Allowed(anonymous));
         }
         let proof = match self.authenticate(request, &authorization).await {
@@ -103,9 +105,10 @@ impl Gateway {
         findings.version = policy.version();
         let (caller, user) = self.active_user(&policy, proof).ok_or_else(Problem::identity_unknown)?;
         findings.user = Some(user);
-        if !is_allowed(&self.app.control, &policy, &caller, &route.access, Purpose::Admit) {
+        let is_admitted = |access| is_allowed(&self.app.control, &policy, &caller, access, Purpose::Admit);
+        if let Some(missing) = needed().find(|access| !is_admitted(*access)) {
             // An object that does not exist gets the same answer.
-            let page = ask_for_access::page(&self.app, &route.access);
+            let page = ask_for_access::page(&self.app, missing);
             return Err(Problem::new(Code::Forbidden, "you are not allowed to do this").with_ask_url(page));
         }
         let profile = self.app.control.accounts().profile(user).await.ok_or_else(Problem::unavailable)?;
@@ -117,14 +120,20 @@ impl Gateway {
         self.routes.application(request.host.as_deref()?)
     }
 
-    fn route(&self, request: &OriginalRequest) -> Result<Match<'_>, Problem> {
+    /// Returns the route of a request, and what its header `Destination` needs.
+    fn route_and_destination(
+        &self,
+        request: &OriginalRequest,
+    ) -> Result<(Match<'_>, Option<Access>), Problem> {
         refuse_reserved_headers(&request.headers)?;
+        refuse_other_protocols(&request.headers)?;
         let host = request.host.as_deref();
         let found = match request.announced_method() {
             Some(announced) => self.routes.find_preflight(announced, host, &request.target),
             None => self.routes.find(&request.method, host, &request.target),
         };
-        found.map_err(|refusal| Problem::new(codes::REQUEST_REFUSED, refusal.to_string()))
+        let route = found.map_err(|refusal| Problem::new(codes::REQUEST_REFUSED, refusal.to_string()))?;
+        Ok((route, access_to_destination(&self.routes, request)?))
     }
 
     fn authorization(&self, request: &OriginalRequest, challenge: Challenge) -> Authorization {

@@ -2,6 +2,7 @@
 
 mod envoy;
 mod fronts;
+mod further_requests;
 mod ingress_nginx;
 mod own_ways;
 mod sign_in;
@@ -94,7 +95,9 @@ async fn decisions_at_a_gateway_are_recorded() {
 
 async fn gateway_enforces(program: &str) {
     let further_routes = "  - {request: GET /docs/drafts, permission: core.user.read}
-  - {request: GET /docs/**, allow: anyone}";
+  - {request: GET /docs/**, allow: anyone}
+  - {request: COPY /static/**, allow: anyone}
+  - {request: 'PUT,MOVE /files/{name}/**', permission: minecraft.server.read, object: 'server:{name}'}";
     let (installation, address) =
         with_routes(Installation::new(DatabaseKind::Sqlite).unwrap(), further_routes);
     let server = Server::start(&installation).await.unwrap();
@@ -130,6 +133,8 @@ async fn gateway_enforces(program: &str) {
     assert_eq!(got, Value::Null, "the application got a request for another host");
 
     expect_statuses(&front, &token, &cookies, &narrow).await;
+    further_requests::destination_needs_what_a_put_needs(&front, &token).await;
+    further_requests::application_gets_no_upgrade_to_another_protocol(&front, &token).await;
     // The gateway may replace or drop such headers. The decision is about the real request in any case.
     let forged = [("X-Forwarded-Uri", "/static/a"), ("X-Forwarded-Method", "GET")];
     assert_eq!(front.send(SURVIVAL, &forged).await.0, 401);
