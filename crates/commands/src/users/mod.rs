@@ -149,11 +149,13 @@ fn require_password_fits(kind: UserKind, has_password: bool) -> Result<(), Refus
     Ok(())
 }
 
-/// Requires an administrator to suspend a user who has or will have an administrator's grant. An eligibility does not
-/// protect an account, because a directory must be able to stop a leaver who could still make themselves administrator.
+/// Requires an administrator, or the user's own directory, to suspend a user who has or will have an administrator's
+/// grant. An eligibility does not protect an account, because every directory must be able to stop a leaver who could
+/// still make themselves administrator.
 pub(crate) fn require_may_suspend(policy: &Policy, ctx: &Context<'_>, user: UserId) -> Result<(), Refusal> {
     require_global(policy, ctx, CorePermission::UserSuspend)?;
-    if policy.has_or_will_have_administrators_grant(user, ctx.now) {
+    let is_own_directory = ctx.caller.user().is_some_and(|caller| policy.is_directory_of(caller, user));
+    if !is_own_directory && policy.has_or_will_have_administrators_grant(user, ctx.now) {
         return require_may_change(policy, ctx, user);
     }
     Ok(())

@@ -3,7 +3,7 @@
 //! Suspending an account that another user has suspended or deleted is recorded too, so that a directory can't lift it.
 //!
 //! Refusals: `forbidden` without `core.user.suspend`; `not_found`; `invalid_state` for an invited or erased user;
-//! `not_held` for a present or future administrator, unless the caller is one; `last_administrator`.
+//! `not_held` for a present or future administrator, unless the caller is one or their directory; `last_administrator`.
 
 use super::{find_user, invalid_state, require_may_suspend};
 use crate::{CommandEvents, Context, command::Decide, refusal::Refusal};

@@ -46,7 +46,11 @@ impl Fold<'_> {
         }
         if self.policy.is_handover_by(&self.meta.actor, change) {
             self.change_openers(user, |openers| {
-                *openers = Openers { creator: openers.creator, ..Openers::default() }
+                *openers = Openers {
+                    creator: openers.creator,
+                    external_id: openers.external_id,
+                    ..Openers::default()
+                }
             });
             self.policy.escalations.unlink_user(change.user);
         }
@@ -59,6 +63,9 @@ impl Fold<'_> {
                 openers.identity = None;
             } else if sets_identity {
                 openers.identity = other;
+            }
+            if change.changed.contains(&ProfileField::ExternalId) {
+                openers.external_id = other.filter(|_| change.profile.external_id.is_some());
             }
             if sets_address {
                 openers.address = other;

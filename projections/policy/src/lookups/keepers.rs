@@ -6,7 +6,9 @@ use crate::{
     containers::index::UserIx,
     state::keepers::{Openers, Opening},
 };
-use charter_events::{Actor, CorePermission, Pattern, Reach, Scope, Timestamp, UserId, UserProfileChanged};
+use charter_events::{
+    Actor, CorePermission, Pattern, Reach, Scope, Timestamp, UserId, UserKind, UserProfileChanged,
+};
 use std::collections::BTreeSet;
 
 impl Policy {
@@ -64,6 +66,16 @@ impl Policy {
     /// Returns the user who created or first invited an account, even if they are no longer its keeper.
     pub fn account_created_by(&self, user: UserId) -> Option<UserId> {
         self.opener(user, |openers| openers.creator)
+    }
+
+    /// Whether a directory created an account, or gave the account its external id. A directory that sends no external
+    /// ids is known by the login names of its accounts.
+    #[doc(hidden)]
+    pub fn is_directory_of(&self, directory: UserId, account: UserId) -> bool {
+        let is_service = self.user(directory).is_some_and(|user| user.kind == UserKind::Service);
+        let has_login_name = self.user(account).and_then(|user| user.profile?.login_name).is_some();
+        let sources = [self.account_created_by(account), self.opener(account, |openers| openers.external_id)];
+        sources.contains(&Some(directory)) && (self.is_directory(directory) || (is_service && has_login_name))
     }
 
     /// Returns the keepers of an account who are not trusted.

@@ -29,6 +29,8 @@ pub(crate) struct Openers {
     pub(crate) keepers: Arc<[Keeper]>,
     /// The creator stays known after a handover, although they are then no keeper.
     pub(crate) creator: Option<UserIx>,
+    /// The other user who gave the existing account its present external id. They stay known after a handover too.
+    pub(crate) external_id: Option<UserIx>,
     /// Whether the account has never had a password or an identity. Until then, a password or a reset link from its
     /// creator is part of the creation, like an invitation.
     pub(crate) is_unused: bool,

@@ -5,7 +5,7 @@ use crate::{factors, help_desks::demo_company, support::Api};
 use serde_json::{Value, json};
 
 /// A service that may not rename users who have any access, because it lacks `core.user.recover`.
-async fn directory(api: &Api) -> Provider<'_> {
+pub(super) async fn directory(api: &Api) -> Provider<'_> {
     api.admin("POST", "/users", json!({"username": "scim", "kind": "service"})).await.ok(201);
     api.grant("user:scim", &PROVISIONING, "global").await;
     api.grant("user:scim", &["core.group.delete"], "global").await;
@@ -19,7 +19,7 @@ async fn lea(directory: &Provider<'_>) -> String {
     format!("Users/{id}")
 }
 
-fn set(path: &str, value: impl Into<Value>) -> Value {
+pub(super) fn set(path: &str, value: impl Into<Value>) -> Value {
     json!({"op": "Replace", "path": path, "value": value.into()})
 }
 
@@ -34,12 +34,12 @@ fn deletion_by_entra(name: &str) -> Value {
     ])
 }
 
-async fn status(api: &Api, user: &str) -> Value {
+pub(super) async fn status(api: &Api, user: &str) -> Value {
     api.admin("GET", &format!("/users/{user}"), Value::Null).await.ok(200).body["status"].take()
 }
 
 /// Returns the kind of each finding about leavers, with its user or group.
-async fn findings(api: &Api) -> Vec<String> {
+pub(super) async fn findings(api: &Api) -> Vec<String> {
     let list = api.admin("GET", "/findings", Value::Null).await.ok(200).body;
     let in_words = |item: &Value| {
         let about = item["user"]["username"].as_str().or(item["group"]["slug"].as_str());

@@ -1,5 +1,6 @@
 //! `/scim/v2`: users and groups as an identity provider sends them.
 
+mod administrators;
 mod dialects;
 mod filters;
 mod groups;
