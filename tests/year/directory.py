@@ -171,13 +171,12 @@ def offboard(company: Company, user: str) -> None:
 
 
 def rehire(company: Company) -> None:
-    """A deleted employee returns with their account, groups and grants."""
+    """The administrator restores the account of a deleted employee, who returns with their groups and grants."""
     if not company.may_return:
         hire(company)
         return
     user = company.may_return.pop(0)
-    identifier = post_user(company, user)
-    require(Result.EVERYDAY, identifier == company.ids[user], f"{user} has returned with another account.")
+    company.administer(f"POST users/{company.ids[user]}/restore")
     company.deleted.remove(user)
     welcome_back(company, user)
 

@@ -70,6 +70,8 @@ pub enum LeaverFindingKind {
     OwnedObjects,
     /// Another change of a directory was refused.
     RefusedRequest,
+    /// A directory sent the names of a deleted user again, and got the new account in `accounts`.
+    Namesake,
 }
 
 /// A request of a directory that was refused in the last 30 days.

@@ -5,7 +5,7 @@ use crate::{
     problem::Problem,
     request_context::{AuthenticatedRequest, RequestContext},
 };
-use charter_commands::users::suspended_by_another;
+use charter_commands::{Code, users::suspended_by_another};
 use charter_events::{GroupId, Timestamp, UserId};
 use charter_policy::{Policy, UserStatus};
 use charter_store::{Record, RecordKind, RecordQuery, RecordValue, SecretWrite};
@@ -62,6 +62,9 @@ pub struct DirectoryRefusal {
     /// Whether the directory or application wanted a user active whom another caller had suspended or deleted.
     #[serde(default)]
     pub is_rehire: bool,
+    /// The new account that the directory got when it sent the names of this deleted user again.
+    #[serde(default)]
+    pub namesake: Option<UserId>,
 }
 
 impl DirectoryRefusal {
@@ -77,6 +80,7 @@ impl DirectoryRefusal {
             leavers: Vec::new(),
             joiners: Vec::new(),
             is_rehire: false,
+            namesake: None,
         }
     }
 
@@ -158,6 +162,19 @@ pub async fn note_rehire(request: &AuthenticatedRequest, user: UserId) {
     tracing::warn!(sender = %request.user, %user, "a suspension was not lifted: see `charter audit findings leavers`");
     let refusal = DirectoryRefusal::new(request, request.user, Target::User(user), &problem);
     log_failure(DirectoryRefusal { is_rehire: true, ..refusal }.store(request).await);
+}
+
+/// Records that a directory sent the names of a deleted user, and got a new account. Only an administrator can know
+/// whether both accounts are one person's.
+pub async fn note_namesake(request: &AuthenticatedRequest, deleted: UserId, new: UserId) {
+    if request.preview.is_some() {
+        return;
+    }
+    let problem =
+        Problem::new(Code::NameTaken, "the names were those of a deleted account, which was not restored");
+    tracing::warn!(%deleted, %new, "a new account has a deleted account's names: see `charter audit findings leavers`");
+    let refusal = DirectoryRefusal::new(request, request.user, Target::User(deleted), &problem);
+    log_failure(DirectoryRefusal { namesake: Some(new), ..refusal }.store(request).await);
 }
 
 /// Removes a directory's refusal after its next request has succeeded, unless what was at stake still is.

@@ -56,7 +56,8 @@ pub async fn search(request: AuthenticatedRequest, message: ScimBody) -> ScimRes
 
 /// Creates the account of a person.
 ///
-/// If the caller has deleted an account of the same person, and it is not erased yet, that account is restored.
+/// The account is always a new one. An account that only the caller has deleted gives up its login name, its external
+/// id and its identity, and the two accounts become a finding.
 #[describe(operation_id = "scim_create_user", tag = "scim",
     request_body(content = dto::ScimUser, content_type = "application/scim+json"),
     responses((status = 201, description = "The new user", body = dto::ScimUser,
@@ -69,14 +70,11 @@ pub async fn create(request: AuthenticatedRequest, message: ScimBody) -> ScimRes
     let is_stored = |id: &str| accounts.user_by_external_id(&request.policy, id).is_some();
     let new = UserUpdate::from_message(JsonObject::new(message.members)?)?.into_account(is_stored)?;
     let meta = request.begin_command(message.hash).await?;
-    let login_name = new.login_name.clone();
-    let wants_active = new.active;
-    let receipt = accounts.provision_user(request.caller.clone(), new, meta).await?;
-    let after = request.after_version(receipt.last).await?;
-    let restored = || accounts.user_by_login_name(&after.policy, &login_name);
-    let id = receipt.created.map(UserId::new).or_else(restored).ok_or_else(Problem::not_found)?;
-    if wants_active && after.policy.user(id).is_some_and(|user| !user.is_active()) {
-        directory_refusals::note_rehire(&request, id).await;
+    let provisioned = accounts.provision_user(request.caller.clone(), new, meta).await?;
+    let after = request.after_version(provisioned.receipt.last).await?;
+    let id = provisioned.receipt.created.map(UserId::new).ok_or_else(Problem::not_found)?;
+    for deleted in provisioned.namesakes {
+        directory_refusals::note_namesake(&request, deleted, id).await;
     }
     let response = user_response(&after, id, &attributes).await?;
     Ok(response.created(location::of_user(id)))

@@ -8,6 +8,7 @@
 //! permanently hold every present and future permission of the user, and for an address or an identity also
 //! `core.user.edit`. To edit an administrator in any way, the caller must be one. To change their own identity or kind,
 //! callers must be permanent administrators. `recovery.rs` says when `core.user.recover` is enough.
+//! A caller who has deleted an account can free its names without holding its permissions.
 //!
 //! An identity authenticates the user it is linked to, so a change of the identity ends all sessions of the user in the
 //! same command, like a change of the password.
@@ -92,13 +93,14 @@ impl EditUser {
         }
         // Guard the names and the address. Gateways, providers and resets identify users by these fields, so the
         // caller could take over the account.
-        if !own && changed.iter().any(is_unique_name) {
+        let releases_names = only_releases_names(policy, ctx, user.id, &profile, &changed);
+        if !own && !releases_names && changed.iter().any(is_unique_name) {
             ctx.guard(Guard::HoldToRename, || require_may_rename(policy, ctx, user.id))?;
         } else if !own && changed.contains(&ProfileField::Email) {
             ctx.guard(Guard::HoldToRename, || require_may_recover(policy, ctx, user.id))?;
         }
         let relinked = changed.contains(&ProfileField::Identity);
-        if relinked {
+        if relinked && !releases_names {
             require_may_link(policy, ctx, &user)?;
         }
         let loses_password = kind == UserKind::Service && user.has_password;
@@ -151,6 +153,26 @@ impl EditUser {
         changed.extend(differs(ProfileField::Identity, old.and_then(|old| old.identity), profile.identity));
         changed
     }
+}
+
+/// Whether the caller only frees the names of an account that they have deleted, which opens that account to nobody.
+/// Gateways trust usernames, so the username may change only if the caller has also created the account.
+fn only_releases_names(
+    policy: &Policy,
+    ctx: &Context<'_>,
+    user: UserId,
+    profile: &SealedProfile,
+    changed: &BTreeSet<ProfileField>,
+) -> bool {
+    let Some(caller) = ctx.caller.user() else { return false };
+    let is_released = |field: &ProfileField| match field {
+        ProfileField::LoginName => profile.login_name.is_none(),
+        ProfileField::ExternalId => profile.external_id.is_none(),
+        ProfileField::Identity => profile.identity.is_none(),
+        ProfileField::Username => policy.account_created_by(user) == Some(caller),
+        ProfileField::DisplayName | ProfileField::Email => false,
+    };
+    policy.deleted_only_by(user) == Some(caller) && changed.iter().all(is_released)
 }
 
 /// Whether other systems identify the user by this field. The address and the identity have separate rules.

@@ -29,6 +29,7 @@ mod mail_port;
 mod mail_queue;
 mod missing_keys;
 mod name_index;
+mod namesakes;
 mod new_names;
 mod notices;
 mod one_time_links;
@@ -81,7 +82,9 @@ pub use notices::{Notice, QueueShare};
 pub use one_time_links::{INVITATION_PREFIX, PendingLink, RESET_PREFIX, is_invitation_secret};
 pub use passwords::{PASSWORD_CHARS_MAX, PASSWORD_CHARS_MIN};
 pub use profile_encryption::{EMAIL_BYTES_MAX, LOGIN_NAME_CHARS_MAX, decrypt_profile, name_tags};
-pub use provision::{AccountChange, GroupChange, MemberChange, NewAccount, NewGroup, is_in_directory};
+pub use provision::{
+    AccountChange, GroupChange, MemberChange, NewAccount, NewGroup, ProvisionedUser, is_in_directory,
+};
 pub use secret::{OneTimeLink, SESSION_PREFIX, SecretText, TOKEN_PREFIX};
 pub use sessions::SessionInfo;
 pub use setup::{RecoveredAdministrator, RecoveryTarget};

@@ -5,14 +5,16 @@ use crate::{
     accounts::Accounts,
     error::IdentityError,
     slugs::{slug_candidates, unique_slug},
-    users::{EDIT_ATTEMPTS_MAX, NewUser, PreparedUser, ProfileEdit, ProfilePatch, identity_at},
+    users::{EDIT_ATTEMPTS_MAX, PreparedUser, ProfileEdit, ProfilePatch, identity_at},
 };
 use charter_commands::{
-    AddMember, CancelDeletion, Class, Code, Command, CommandBatch, CreateGroup, ReactivateUser, RegisterUser,
+    AddMember, Class, Code, Command, CommandBatch, CreateGroup, ReactivateUser, Refusal, RegisterUser,
     RemoveMember, RenameGroup, SetGroupExternalId, SuspendUser,
 };
 use charter_engine::{CommandError, Precondition, Receipt, Request, RequestMeta};
-use charter_events::{DisplayName, ExternalId, GroupId, Issuer, Offset, Profile, Slug, UserId, UserKind};
+use charter_events::{
+    DisplayName, ExternalId, GroupId, Issuer, Offset, Profile, ProfileField, Slug, UserId, UserKind,
+};
 use charter_policy::{Caller, Policy, UserStatus, UserView};
 use std::{collections::BTreeSet, sync::Arc};
 
@@ -26,6 +28,14 @@ pub struct NewAccount {
     /// The user's id in the directory.
     pub external_id: Option<ExternalId>,
     pub active: bool,
+}
+
+/// An account that a directory has created.
+#[derive(Debug, Clone)]
+pub struct ProvisionedUser {
+    pub receipt: Receipt,
+    /// The deleted accounts that gave up their names for it.
+    pub namesakes: Vec<UserId>,
 }
 
 /// A change of an account by a directory.
@@ -144,8 +154,8 @@ pub fn is_in_directory(policy: &Policy, user: &UserView<'_>) -> bool {
 }
 
 impl Accounts {
-    /// Creates an account of a person, with a username generated from the login name. An account that is not active is
-    /// created and suspended in one command. If the caller has deleted an account of the same person, that is restored.
+    /// Creates a new account of a person, with a username generated from the login name. An account that is not active
+    /// is created and suspended in one command. Accounts that only the caller has deleted give up their names for it.
     ///
     /// # Errors
     /// [`IdentityError`].
@@ -154,18 +164,7 @@ impl Accounts {
         caller: Caller,
         new: NewAccount,
         meta: RequestMeta,
-    ) -> Result<Receipt, IdentityError> {
-        let policy = self.engine.policy();
-        if let Some(user) = self.deleted_account_of(&new)
-            && is_by(policy.deleted_only_by(user), &caller)
-        {
-            match self.restore_account(&policy, caller.clone(), user, new.clone(), meta.clone()).await {
-                // A caller who may not restore the account learns below that its name is taken.
-                Err(IdentityError::Command(CommandError::Refused(refusal)))
-                    if refusal.code.class() == Class::Forbidden => {}
-                restored => return restored,
-            }
-        }
+    ) -> Result<ProvisionedUser, IdentityError> {
         let username = match self.free_username(&self.engine.policy(), &new.login_name) {
             Some(username) => username,
             None => unique_slug(&new.login_name, "user")?,
@@ -180,74 +179,38 @@ impl Accounts {
         }
     }
 
-    /// Finds the account of a person who comes back. With another external id, the same name is another person, who
-    /// must not inherit the access.
-    fn deleted_account_of(&self, new: &NewAccount) -> Option<UserId> {
-        let policy = self.engine.policy();
-        let by_id = new.external_id.as_ref().and_then(|id| self.user_by_external_id(&policy, id.as_str()));
-        let user = policy.user(by_id.or_else(|| self.user_by_login_name(&policy, &new.login_name))?)?;
-        let is_same_person = by_id.is_some()
-            || user.profile.is_some_and(|names| names.external_id.is_none() && names.login_name.is_some());
-        (is_same_person && user.kind == UserKind::Person && user.status == UserStatus::AwaitingDeletion)
-            .then_some(user.id)
-    }
-
-    async fn restore_account(
-        &self,
-        policy: &Policy,
-        caller: Caller,
-        user: UserId,
-        new: NewAccount,
-        meta: RequestMeta,
-    ) -> Result<Receipt, IdentityError> {
-        let NewAccount { login_name, display_name, email, external_id, active } = new;
-        let names = ProfilePatch {
-            login_name: Some(Some(login_name)),
-            display_name: Some(display_name),
-            email: Some(email),
-            external_id: Some(external_id),
-            ..ProfilePatch::default()
-        };
-        let ProfileEdit { command: edit, precondition, new_key } =
-            self.edit(user, names, self.directory_issuer()).await?;
-        let precondition = Some(Precondition::same_suspension(policy, user, precondition));
-        let stays_suspended = policy.status_before_deletion(user) == Some(UserStatus::Suspended)
-            && !is_by(policy.suspended_only_by(user), &caller);
-        let status = if active && !stays_suspended {
-            ReactivateUser { user }.into()
-        } else {
-            SuspendUser { user }.into()
-        };
-        let batch = CommandBatch::of([CancelDeletion { user }.into(), edit.into(), status]);
-        let secrets = Vec::from_iter(new_key);
-        Ok(self
-            .engine
-            .submit(Request { secrets, precondition, ..Request::new(caller, batch.into(), meta) })
-            .await?)
-    }
-
     async fn register_account(
         &self,
         caller: Caller,
         new: &NewAccount,
         username: Slug,
         meta: RequestMeta,
-    ) -> Result<Receipt, IdentityError> {
+    ) -> Result<ProvisionedUser, IdentityError> {
         let NewAccount { login_name, display_name, email, external_id, active } = new.clone();
         let linked = self.directory_issuer().zip(external_id.as_ref());
         let identity = linked.map(|(issuer, id)| identity_at(issuer, id)).transpose()?;
         let login_name = Some(login_name);
         let names = Profile { username, display_name, email, login_name, external_id, identity };
-        if active {
-            let new = NewUser { kind: UserKind::Person, profile: names, password: None };
-            return self.register_user(caller, new, meta).await;
-        }
-        let PreparedUser { user, profile, key } = self.prepare_user(&names)?;
+        let PreparedUser { user, profile, key } = self.prepare_user_for(&caller, &names)?;
+        let released = self.release_names(&caller, &profile).await?;
         let register = RegisterUser { user, kind: UserKind::Person, profile, has_password: false };
-        let commands = vec![register.into(), SuspendUser { user }.into()];
-        let request =
-            Request { secrets: vec![key], ..Request::new(caller, CommandBatch::of(commands).into(), meta) };
-        Ok(self.engine.submit(request).await?)
+        let suspension = (!active).then(|| Command::from(SuspendUser { user }));
+        let creation: Vec<Command> = [Command::from(register)].into_iter().chain(suspension).collect();
+        let request = |commands| Request {
+            secrets: vec![key.clone()],
+            ..Request::new(caller.clone(), into_batch(commands), meta.clone())
+        };
+        if !released.accounts.is_empty() {
+            let with_release = request([released.commands, creation.clone()].concat());
+            let precondition = Some(Precondition::All(released.preconditions));
+            match self.engine.submit(Request { precondition, ..with_release }).await {
+                // A caller who may not edit the deleted account learns below that its name is taken.
+                Err(CommandError::Refused(refusal)) if refusal.code.class() == Class::Forbidden => {}
+                receipt => return Ok(ProvisionedUser { receipt: receipt?, namesakes: released.accounts }),
+            }
+        }
+        let receipt = self.engine.submit(request(creation)).await?;
+        Ok(ProvisionedUser { receipt, namesakes: Vec::new() })
     }
 
     /// Changes the names, the e-mail address and the status of an account in one command.
@@ -294,6 +257,7 @@ impl Accounts {
         }
         let changed = edit.changed.clone();
         let policy = self.engine.policy();
+        require_same_person(&policy, user, &changed)?;
         let reactivates = active == Some(true) && is_by(policy.suspended_only_by(user), &caller);
         let status_change = match active {
             Some(true) if reactivates => Some(ReactivateUser { user }.into()),
@@ -416,10 +380,22 @@ impl Accounts {
     }
 
     /// A username like the login name that no user has.
-    fn free_username(&self, policy: &Policy, login_name: &str) -> Option<Slug> {
+    pub(crate) fn free_username(&self, policy: &Policy, login_name: &str) -> Option<Slug> {
         let is_free = |name: &Slug| policy.user_by_tag(&self.profile_cipher.tag(name.as_str())).is_none();
         slug_candidates(login_name, "user").find(is_free)
     }
+}
+
+/// Refuses another external id for a suspended account. A directory that has matched a new hire to a leaver by name
+/// sends such a change, and would then reactivate the leaver's account.
+fn require_same_person(policy: &Policy, user: UserId, changed: &[ProfileField]) -> Result<(), Refusal> {
+    let is_suspended = policy.user(user).is_some_and(|user| user.status == UserStatus::Suspended);
+    if !is_suspended || !changed.contains(&ProfileField::ExternalId) {
+        return Ok(());
+    }
+    let detail = "a directory can't change the external id of a suspended account, which may be another person's: an \
+                  administrator has to rename that account, or to change its external id";
+    Err(Refusal::for_field(Code::InvalidState, "external_id", detail))
 }
 
 /// Combines several commands into one. A single command stays as it is.

@@ -42,6 +42,11 @@ function wordsOf({ kind, group, count = 0, at_stake }: Finding): { what: string;
         what: t("They still own {count} object.|They still own {count} objects.", { count }),
         next: t("Offboard them, and name a new owner."),
       };
+    case "namesake":
+      return {
+        what: t("The directory gave the names of this deleted account to a new account."),
+        next: t("If both accounts are the same person's, copy the access to the new account."),
+      };
     case "refused_request":
       return {
         what: t("A request of the directory was refused."),

@@ -363,7 +363,8 @@ fn with_external_id(external_id: Option<&str>) -> AccountChange {
 async fn directory_links_by_external_id_if_configured() {
     let (fixture, root) = set_up_directory(true).await;
     let control = &fixture.control;
-    let created = control.accounts().provision_user(root.clone(), account("1"), meta()).await.unwrap();
+    let created =
+        control.accounts().provision_user(root.clone(), account("1"), meta()).await.unwrap().receipt;
     let alice = UserId::new(created.created.unwrap());
     assert_eq!(sign_in_as(control, &identity("1")).await, Ok(alice));
     let inactive = NewAccount { active: false, ..account("2") };
@@ -414,7 +415,8 @@ async fn directory_does_not_link_without_permission_or_setting() {
 
     let (fixture, root) = set_up_directory(false).await;
     let control = &fixture.control;
-    let created = control.accounts().provision_user(root.clone(), account("1"), meta()).await.unwrap();
+    let created =
+        control.accounts().provision_user(root.clone(), account("1"), meta()).await.unwrap().receipt;
     let alice = UserId::new(created.created.unwrap());
     control.accounts().change_account(root, alice, with_external_id(Some("2")), meta()).await.unwrap();
     for subject in ["1", "2"] {

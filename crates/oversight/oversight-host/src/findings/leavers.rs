@@ -2,6 +2,7 @@
 //! their own.
 
 use charter_api_types::{self as dto, LeaverFindingKind as Kind, RefusalStake as Stake};
+use charter_commands::Code;
 use charter_events::{GroupId, Timestamp, UserId, UserKind};
 use charter_http_core::{
     directory_refusals::{self, DirectoryRefusal, Target},
@@ -42,6 +43,9 @@ impl Found {
                 "Give these accounts new tokens, and revoke the tokens that this user issued."
             }
             Kind::OwnedObjects => "If this user has left, offboard them and name a successor.",
+            Kind::Namesake => {
+                "If both accounts are the same person's, copy the deleted account's access to the new account."
+            }
             _ if matches!(self.at_stake, Some(Stake::LimitsNotApplied)) => {
                 "The group's ceiling or deny does not limit these users. Add them to the group yourself."
             }
@@ -79,6 +83,10 @@ pub(super) async fn find(request: &AuthenticatedRequest) -> Result<Option<dto::L
 
 /// Returns `None` if nothing is left to do.
 fn of_refusal(policy: &Policy, refusal: DirectoryRefusal) -> Option<Found> {
+    if let (Target::User(deleted), Some(new)) = (refusal.target, refusal.namesake) {
+        let found = Found { user: Some(deleted), accounts: vec![new], ..Found::new(Kind::Namesake, 0) };
+        return policy.user(deleted)?.erase_at.is_some().then_some(found);
+    }
     let leavers = refusal.remaining_leavers(policy);
     let joiners = refusal.remaining_joiners(policy);
     let keeps_user_out = refusal.keeps_user_out(policy);
@@ -89,12 +97,17 @@ fn of_refusal(policy: &Policy, refusal: DirectoryRefusal) -> Option<Found> {
     }
     let kind = if leavers.is_empty() { Kind::RefusedRequest } else { Kind::AccessKept };
     let target = refusal.target;
+    // An offboarding settles every refusal but one that is about the inactive account itself.
+    let is_offboarded = |user| policy.has_left(user) && refusal.code != Code::InvalidState.as_str();
+    if matches!(target, Target::User(user) if !keeps_user_out && is_offboarded(user)) {
+        return None;
+    }
     let found = Found { refusal: Some(refusal), ..Found::new(kind, leavers.len()) };
     match target {
         Target::User(user) if keeps_user_out => {
             Some(Found { user: Some(user), at_stake: Some(Stake::UserLockedOut), ..found })
         }
-        Target::User(user) if policy.has_left(user) || policy.user(user)?.erase_at.is_some() => None,
+        Target::User(user) if policy.user(user)?.erase_at.is_some() => None,
         Target::User(user) => Some(Found { user: Some(user), ..found }),
         Target::Group(group) if leavers.is_empty() && !joiners.is_empty() => {
             let at_stake = Some(Stake::LimitsNotApplied);

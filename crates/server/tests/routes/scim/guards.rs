@@ -161,8 +161,8 @@ async fn write_without_read_permission_is_refused() {
     api.unchanged_since(head);
 }
 
-/// The names of a user stay taken until the user is erased, because the user can be restored. A user who is created
-/// later is a new one.
+/// The names of a user whom another caller has deleted stay taken until the user is erased, because the user can be
+/// restored. A user who is created later is a new one.
 #[tokio::test]
 async fn user_recreated_after_erasure_inherits_nothing() {
     let api = Api::new().await;
@@ -175,11 +175,12 @@ async fn user_recreated_after_erasure_inherits_nothing() {
     api.grant(&format!("user:{old}"), &["core.user.read"], "global").await;
     let deleted = Provider { api: &api, token: api.token(user, None).await };
     deleted.get("/Users").await.ok(200);
+    let other_provider = Provider::delegate(&api).await;
     let soon = api.control.now().saturating_add_micros(50_000);
     let schedule = json!({"erase_at": soon});
     api.admin("POST", &format!("/users/{old}/schedule-deletion"), schedule).await.ok(200);
     let namesake = json!({"schemas": [USER], "userName": "alice@example.com", "externalId": "00u2"});
-    provider.send("POST", "/Users", namesake).await.scim_error(409, Some("uniqueness"));
+    other_provider.send("POST", "/Users", namesake).await.scim_error(409, Some("uniqueness"));
     deleted.get("/Users").await.scim_error(401, None);
     tokio::time::sleep(std::time::Duration::from_millis(100)).await;
     let erase = EraseUser { user }.into();

@@ -193,8 +193,9 @@ async fn directory_lifts_no_suspension_or_offboarding_by_another_caller() {
                 .await
                 .refused(403, "forbidden");
             directory.call("DELETE", &at).send().await.ok(204);
-            assert_eq!(directory.send("POST", "/Users", active.clone()).await.ok(201).body["active"], false);
+            directory.send("POST", "/Users", active.clone()).await.scim_error(409, Some("uniqueness"));
 
+            api.admin("POST", "/users/lea/restore", Value::Null).await.ok(200);
             api.admin("POST", "/users/lea/reactivate", Value::Null).await.ok(200);
         }
     }
@@ -334,7 +335,7 @@ async fn deleted_member_is_removed_in_every_form_and_does_not_return_to_the_grou
 
         directory.patch(&at, json!([removal])).await.ok(200);
 
-        assert_eq!(directory.user("lea").await, id);
+        api.admin("POST", "/users/lea/restore", Value::Null).await.ok(200);
         assert!(directory.get(&at).await.ok(200).members().is_empty());
     }
 }

@@ -8,6 +8,7 @@ mod guards;
 mod large_groups;
 mod leavers;
 mod messages;
+mod namesakes;
 mod padding;
 mod providers;
 mod users;

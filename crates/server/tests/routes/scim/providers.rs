@@ -134,19 +134,6 @@ async fn unknown_parameters_and_extensions_are_ignored() {
 }
 
 #[tokio::test]
-async fn deleted_person_comes_back_but_a_namesake_does_not_get_their_account() {
-    let api = Api::new().await;
-    let provider = Provider::delegate(&api).await;
-    let id = provider.create(anna()).await;
-    provider.call("DELETE", &format!("Users/{id}")).send().await.ok(204);
-    let mut namesake = anna();
-    namesake["externalId"] = json!("another");
-    provider.send("POST", "/Users", namesake).await.scim_error(409, Some("uniqueness"));
-    assert_eq!(provider.create(anna()).await, id);
-    assert_eq!(provider.get(&format!("Users/{id}")).await.ok(200).body["active"], true);
-}
-
-#[tokio::test]
 async fn names_in_any_script_become_readable_usernames_and_slugs() {
     let api = Api::new().await;
     let provider = Provider::delegate(&api).await;

@@ -184,9 +184,10 @@ async fn replacement_clears_omitted_attributes_except_active() {
     let id =
         provider.send("POST", "/Users", full_user()).await.ok(201).body["id"].as_str().unwrap().to_owned();
     let at = format!("Users/{id}");
-    provider.patch(&at, json!([{"op": "replace", "path": "active", "value": false}])).await.ok(200);
     let put = json!({"schemas": [USER], "id": "ignored", "userName": "alice@new.example",
                      "name": {"formatted": "Alice S."}});
+    provider.send("PUT", &at, put.clone()).await.ok(200);
+    provider.patch(&at, json!([{"op": "replace", "path": "active", "value": false}])).await.ok(200);
     let now = provider.send("PUT", &at, put.clone()).await.ok(200);
     let expected = json!({"schemas": [USER], "id": id, "userName": "alice@new.example", "displayName": "Alice S.",
                           "active": false, "meta": now.body["meta"]});
