@@ -115,7 +115,7 @@ async fn start_with_a_clock_that_is_ahead_erases_no_user_and_can_be_corrected() 
     let server = Server::start(&installation).await.unwrap();
     let operator = signed_in_ahead.with_url(&server.url);
     assert!(degraded(&server).await.contains("the log is ahead of the clock"));
-    assert_eq!(failed_checks(&installation), ["system", "clock"]);
+    assert_eq!(failed_checks(&installation), ["clock"]);
     post(&operator, "/grants", grant_until("core.module.read", began.plus_seconds(41 * DAY)), 503).await;
 
     let to_preview = json!({"method": "POST", "path": "/api/v1/clock/confirm"});

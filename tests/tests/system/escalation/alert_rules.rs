@@ -17,14 +17,7 @@ pub(crate) fn assert_rules_pass(rules: &str, evaluation_interval: &str, groups: 
     let file = tempfile::NamedTempFile::new().unwrap();
     std::fs::write(&file, suite.to_string()).unwrap();
     charter_test_services::Tool::PROMTOOL.require().unwrap();
-    assert!(
-        Command::new("promtool")
-            .args(["application", "test", "rules"])
-            .arg(file.path())
-            .status()
-            .unwrap()
-            .success()
-    );
+    assert!(Command::new("promtool").args(["test", "rules"]).arg(file.path()).status().unwrap().success());
 }
 
 /// Returns the query of a panel as Grafana sends it for a job whose targets have no further labels.

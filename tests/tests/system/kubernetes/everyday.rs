@@ -108,7 +108,7 @@ async fn cluster_wide_roles_are_usable_and_nothing_lasts() {
     fixture.ok("alice", &escalate("--to cluster-admin"));
     let inside = "kubectl get nodes && kubectl escalate revoke && echo $KUBECONFIG > used";
     fixture.ok("alice", &format!("kubectl escalate shell --role cluster-admin <<<'{inside}'"));
-    fixture.ok("alice", "application test -s used; test ! -e \"$(cat used)\"");
+    fixture.ok("alice", "test -s used; test ! -e \"$(cat used)\"");
     fixture.wait_for_end("revocation from the shell", Instant::now()).await;
 
     fixture.apply(&format!("{settings}cluster_wide: binding"));
