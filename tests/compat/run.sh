@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
-# Runs the previous release's follower, agent, modules, runtimes and actor node with this server. `make compat` calls it.
+# Runs the previous release's follower, agent, modules, runtimes and actor node with this server.
+# `make compat` calls it.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 # shellcheck source=tests/compat/previous-release.sh

@@ -77,8 +77,8 @@ class Delegation {
 }
 
 /**
- * A client for an integration. Make one, and share it. With the types that `charter application catalog types` prints as its
- * parameters, a mistyped key does not compile.
+ * A client for an integration. Make one, and share it. With the types that `charter application catalog types`
+ * prints as its parameters, a mistyped key does not compile.
  */
 export class Charter<Permission extends string = string, Type extends string = string> {
   readonly #caller: Caller;

@@ -1,5 +1,5 @@
-//! The log is tampered with directly in the database, and `charter system replay verify` names the first bad offset. With a
-//! checkpoint that was saved before, it also finds a change after which the log is consistent in itself.
+//! The log is tampered with directly in the database, and `charter system replay verify` names the first bad offset.
+//! With a checkpoint that was saved before, it also finds a change after which the log is consistent in itself.
 #![expect(clippy::unwrap_used, clippy::indexing_slicing, reason = "a test")]
 
 use charter_tests::{Caller, DatabaseKind, Installation, Server, eventually, on_both_databases};

@@ -1,5 +1,5 @@
-//! `charter audit log`: prints which log a server has, and checkpoints and proofs that reveal a later change of it. It also
-//! fetches the log for the offline tools.
+//! `charter audit log`: prints which log a server has, and checkpoints and proofs that reveal a later change of it. It
+//! also fetches the log for the offline tools.
 
 use crate::{
     app::App,

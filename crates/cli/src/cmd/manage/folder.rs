@@ -1,4 +1,5 @@
-//! `charter object folder`: shortcuts for objects of type `folder`. `charter object … folder:NAME` can do the same and more.
+//! `charter object folder`: shortcuts for objects of type `folder`. `charter object … folder:NAME` can do the same and
+//! more.
 
 use super::object;
 use crate::{

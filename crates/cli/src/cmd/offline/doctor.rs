@@ -1,6 +1,7 @@
-//! `charter system doctor`: examines a store without changing it. Checks that it can be opened, that it has the schema this
-//! build needs, that both ends of the log verify, that this build can fold it, which servers run on it, and whether the
-//! stream follows. It also recommends second factors and step-up, and reads the identity provider's metadata.
+//! `charter system doctor`: examines a store without changing it. Checks that it can be opened, that it has the schema
+//! this build needs, that both ends of the log verify, that this build can fold it, which servers run on it, and
+//! whether the stream follows. It also recommends second factors and step-up, and reads the identity provider's
+//! metadata.
 
 use crate::{
     app::App,

@@ -1,6 +1,6 @@
-//! `charter system recover-admin`: makes a user an administrator again, for a caller who controls the host. Opens the store
-//! itself, so no server may run on a data folder. The log records it as an act of the system, made with the command
-//! line. After a leak it also ends every secret that a backup holds.
+//! `charter system recover-admin`: makes a user an administrator again, for a caller who controls the host. Opens the
+//! store itself, so no server may run on a data folder. The log records it as an act of the system, made with the
+//! command line. After a leak it also ends every secret that a backup holds.
 
 use crate::{
     app::App,

@@ -1,5 +1,5 @@
-//! `charter system replay`: tools for a whole log. They verify and fold it, export it as lines of JSON, and import it into
-//! another store together with its secrets.
+//! `charter system replay`: tools for a whole log. They verify and fold it, export it as lines of JSON, and import it
+//! into another store together with its secrets.
 
 mod as_of;
 mod change_rows;

@@ -1,5 +1,5 @@
-//! `charter application test`: checks scenario files against the policy engine, in memory and without a server. The exit code is 0
-//! if all hold, 1 if any differs, and 2 if a file is refused.
+//! `charter application test`: checks scenario files against the policy engine, in memory and without a server. The
+//! exit code is 0 if all hold, 1 if any differs, and 2 if a file is refused.
 
 use crate::{
     app::App,

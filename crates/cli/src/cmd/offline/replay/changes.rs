@@ -1,5 +1,5 @@
-//! `charter system replay diff` and `simulate`: which users gained and lost which permissions, and what commands would do,
-//! from the log alone. Nothing is written, and the names of users stay encrypted.
+//! `charter system replay diff` and `simulate`: which users gained and lost which permissions, and what commands would
+//! do, from the log alone. Nothing is written, and the names of users stay encrypted.
 
 use super::{
     as_of::scope_ref,

@@ -1,5 +1,5 @@
-//! `charter system replay prove` and `check-proof`: prove that an event is in the log to a person who neither has the log nor
-//! trusts its operator.
+//! `charter system replay prove` and `check-proof`: prove that an event is in the log to a person who neither has the
+//! log nor trusts its operator.
 
 use super::{
     checkpoint_files::{self, CheckpointFiles},

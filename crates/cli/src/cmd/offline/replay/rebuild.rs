@@ -1,5 +1,5 @@
-//! `charter system replay rebuild`: rebuilds projections from the log in a separate store, and compares them row by row with
-//! the active ones. The store that is examined is only read.
+//! `charter system replay rebuild`: rebuilds projections from the log in a separate store, and compares them row by row
+//! with the active ones. The store that is examined is only read.
 
 use super::tool_failure;
 use crate::{

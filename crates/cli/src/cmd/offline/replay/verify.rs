@@ -1,5 +1,5 @@
-//! `charter system replay verify`: checks that a log, in a store or a file, is what was written, and that it contains the
-//! history of checkpoints that were kept elsewhere.
+//! `charter system replay verify`: checks that a log, in a store or a file, is what was written, and that it contains
+//! the history of checkpoints that were kept elsewhere.
 
 use super::{checkpoint_files::CheckpointFiles, counted, open_reader, source::backup_failure, tool_failure};
 use crate::{
