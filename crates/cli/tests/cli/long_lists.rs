@@ -28,7 +28,7 @@ const LONG_LISTS: [(&str, &str, &str); 21] = [
     ("escalate history", "", "id=/id user_id=/user/id requested=/requested_at outcome=/state reason=/reason"),
     ("escalate ls", "", "id=/id role=/role"),
     ("grant ls", "", "grant=/id user_id=/subject/user/id object_id=/scope/object/id issued=/issued_at"),
-    ("group ls", "", "id=/id slug=/slug members=/members"),
+    ("group ls", "", "id=/id slug=/slug member_count=/members"),
     ("group members", "all", "username=/id"),
     ("object folder ls", "", "name=/name"),
     ("object ls", "", "name=/name"),

@@ -3,7 +3,7 @@
 use crate::support::{Api, PASSWORD};
 use async_trait::async_trait;
 use charter_control::{Config, Email, MailError, Mailer};
-use charter_events::UserId;
+use charter_events::{UserId, UserKind};
 use serde_json::{Value, json};
 use std::{sync::Arc, time::Duration};
 use tokio::sync::mpsc;
@@ -164,8 +164,12 @@ async fn help_desk_of_the_demo_company_recovers_every_unprivileged_person() {
     let desk = api.sign_in("eleni.papadaki").await;
     let policy = api.control.policy();
     let is_ordinary = |user: &UserId| !policy.is_privileged(*user, api.control.now());
-    let people: Vec<UserId> =
-        policy.users().filter(|it| it.is_active()).map(|it| it.id).filter(is_ordinary).collect();
+    let people: Vec<UserId> = policy
+        .users()
+        .filter(|it| it.is_active() && it.kind == UserKind::Person)
+        .map(|it| it.id)
+        .filter(is_ordinary)
+        .collect();
     assert_eq!(people.len(), 294);
 
     for id in people {

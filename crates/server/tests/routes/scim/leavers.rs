@@ -2,6 +2,7 @@
 
 use super::{GROUP, PROVISIONING, Provider, ScimReply, USER};
 use crate::{factors, help_desks::demo_company, support::Api};
+use charter_events::UserKind;
 use serde_json::{Value, json};
 
 /// A service that may not rename users who have any access, because it lacks `core.user.recover`.
@@ -346,7 +347,8 @@ async fn request_of_entra_suspends_every_ordinary_person_of_the_demo_company() {
     let api = demo_company().await;
     let directory = directory(&api).await;
     let policy = api.control.policy();
-    let active = policy.users().filter(|user| user.is_active()).map(|user| user.id);
+    let active =
+        policy.users().filter(|user| user.is_active() && user.kind == UserKind::Person).map(|user| user.id);
     let people: Vec<_> = active.filter(|user| !policy.is_privileged(*user, api.control.now())).collect();
     assert_eq!(people.len(), 294);
 
