@@ -62,6 +62,21 @@ mod tests {
     use super::*;
 
     #[test]
+    fn only_websocket_is_an_upgrade() {
+        for (protocols, is_accepted) in [
+            (&["WebSocket"][..], true),
+            (&[], true),
+            (&["h2c"], false),
+            (&["TLS/1.3"], false),
+            (&["websocket, h2c"], false),
+            (&["websocket", "h2c"], false),
+        ] {
+            let lines = protocols.iter().map(|it| (header::UPGRADE, header::HeaderValue::from_static(it)));
+            assert_eq!(refuse_other_protocols(&lines.collect()).is_ok(), is_accepted, "{protocols:?}");
+        }
+    }
+
+    #[test]
     fn destination_is_a_path_on_the_host_of_the_request() {
         for (destination, expected) in [
             ("/a/../b", Some("/a/../b")),

@@ -23,9 +23,9 @@ pub(super) async fn destination_needs_what_a_put_needs(front: &Front, token: &st
     assert_eq!(front.send("COPY /static/a", &[("Destination", "/files/survival/b")]).await.0, 401);
 }
 
-/// Some gateways remove the header before they ask Charter, and before they pass the request on.
-pub(super) async fn application_gets_no_upgrade_to_another_protocol(front: &Front, token: &str) {
-    for protocol in ["h2c", "H2C", "websocket, h2c", "TLS/1.3"] {
+/// A gateway that does not show the header to Charter has to remove it, or to refuse the request itself.
+pub(super) async fn application_gets_no_upgrade_to_http_2(front: &Front, token: &str) {
+    for protocol in ["h2c", "H2C", "websocket, h2c"] {
         let headers = [
             ("Authorization", token),
             ("Connection", "Upgrade, HTTP2-Settings"),

@@ -134,7 +134,7 @@ async fn gateway_enforces(program: &str) {
 
     expect_statuses(&front, &token, &cookies, &narrow).await;
     further_requests::destination_needs_what_a_put_needs(&front, &token).await;
-    further_requests::application_gets_no_upgrade_to_another_protocol(&front, &token).await;
+    further_requests::application_gets_no_upgrade_to_http_2(&front, &token).await;
     // The gateway may replace or drop such headers. The decision is about the real request in any case.
     let forged = [("X-Forwarded-Uri", "/static/a"), ("X-Forwarded-Method", "GET")];
     assert_eq!(front.send(SURVIVAL, &forged).await.0, 401);
