@@ -4,9 +4,11 @@ Usage: scim_check.py BASE_URL TOKEN. Prints a line for each check that did not s
 checks by result.
 """
 
+import random
 import sys
 import uuid
 from collections import Counter
+from collections.abc import Sequence
 from types import SimpleNamespace
 
 from httpx2 import Client
@@ -28,9 +30,15 @@ class NotAnId:
         return "r-" + self.bytes.hex()
 
 
+def choose_active(values: Sequence[object]) -> object:
+    """Keeps the tester's users active, because Charter refuses another `externalId` for a suspended account."""
+    return True if set(map(type, values)) == {bool} else random.choice(values)
+
+
 def main() -> int:
     base_url, token = sys.argv[1:]
     filling.uuid = SimpleNamespace(uuid4=NotAnId)
+    filling.random = SimpleNamespace(**vars(random) | {"choice": choose_active})
     headers = {"Authorization": f"Bearer {token}"}
     with Client(base_url=base_url, headers=headers, timeout=30) as client:
         results = check_server(SyncSCIMClient(client))
