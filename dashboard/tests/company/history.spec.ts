@@ -55,8 +55,8 @@ test("the history finds people, authors, inherited changes and deleted objects, 
   const [newest] = (await site.api<{ items: { offset: number }[] }>("GET", "/audit?limit=1")).items;
   expect(history.name).toMatch(new RegExp(`^history_\\d{4}-\\d\\d-\\d\\dT\\d{6}Z_v${newest?.offset}\\.csv$`));
   expect(history.lines[1]).toContain("Filter: type=group.member_added");
-  expect(history.lines[2]).toMatch(new RegExp(`"Ada".*"olga.petrova".*"Operations".*Z",${newest?.offset},"",`));
-  expect(history.lines[0]).toMatch(/"through","as_of","policy_version","note","object","grant_id","request_id"/);
+  expect(history.lines[2]).toMatch(new RegExp(`"Ada".*"olga.petrova".*"Operations".*Z",${newest?.offset},""`));
+  expect(history.lines[0]).toMatch(/"offset","time","type","author",.*"request_id",.*"as_of","policy_version","note"/);
   expect(history.lines.length, "more than one page").toBeGreaterThan(502);
 
   await ada.go("People");

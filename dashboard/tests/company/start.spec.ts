@@ -6,12 +6,15 @@ import type { Installation } from "../support/installation";
 import { expect, test } from "../support/test";
 
 const SCREENS = /\/assets\/screens-[\w-]{8}\.js/;
+/** The application's folder, and its three customers with four documents each. */
+const OBJECTS_OF_APPLICATION = 16;
 
 const total = async (site: Installation, path: string) => (await site.api<{ total: number }>("GET", path)).total;
 
 /** Leaves out the servers and worlds that no later request names. A watched browser takes minutes for all of them. */
 function withFewObjects(plan: Schema<"DemoPlan">): Schema<"DemoPlan"> {
-  const access = JSON.stringify(plan.stages.at(-1));
+  const requests = plan.stages.flatMap((stage) => stage.requests);
+  const access = JSON.stringify(requests.filter(({ path }) => path !== "/objects"));
   const isNeeded = ({ path, body }: Schema<"DemoRequest">) => {
     if (path !== "/objects") return true;
     const { type, external_id } = body as { type: string; external_id: string };
@@ -23,7 +26,7 @@ function withFewObjects(plan: Schema<"DemoPlan">): Schema<"DemoPlan"> {
 test("the command line loads the whole company, and only once", async ({ site }) => {
   await site.useCopyOf(await companyData());
 
-  expect(await total(site, "/objects?sort=folders_first&limit=1")).toBe(2_000);
+  expect(await total(site, "/objects?sort=folders_first&limit=1")).toBe(2_000 + OBJECTS_OF_APPLICATION);
   expect(await total(site, "/users?kind=person&limit=1")).toBe(301);
   expect((await site.api<{ items: unknown[] }>("GET", "/groups")).items).toHaveLength(25);
   await expect(site.addDemo("--company")).rejects.toThrow("this installation is not empty");
@@ -57,7 +60,7 @@ test("an administrator loads the company, also after a lost response", async ({ 
   await ada.go("Requests");
   await expect(ada.row(/Waits for approval/)).toHaveCount(2);
   const objects = plan.stages.flatMap((stage) => stage.requests).filter(({ path }) => path === "/objects");
-  expect(await total(site, "/objects?sort=folders_first&limit=1")).toBe(objects.length);
+  expect(await total(site, "/objects?sort=folders_first&limit=1")).toBe(objects.length + OBJECTS_OF_APPLICATION);
   expect(await total(site, "/users?kind=person&limit=1")).toBe(301);
   expect(await site.allows("ana.souza", "minecraft.player.kick", "folder:na-production")).toBe(true);
 });

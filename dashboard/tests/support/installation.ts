@@ -72,7 +72,7 @@ export class Installation {
     this.command =
       store === "sqlite"
         ? [built("charter"), "serve"]
-        : [...services, "sh", "-c", '"$0" migrate && exec "$0" serve', built("charter")];
+        : [...services, "sh", "-c", '"$0" system migrate && exec "$0" serve', built("charter")];
     this.cleanups.push(() => this.stopServer());
     await this.startServer();
     this.setupCode = /setup code: +(\S+)/.exec(this.log)?.[1] ?? "";
