@@ -110,7 +110,7 @@ fn database_backup_restores_into_another_database() {
 
 #[test]
 #[ignore = "needs PostgreSQL: make test SUITE=databases"]
-fn database_gets_a_named_backup_although_a_data_folder_is_given() {
+fn database_gets_a_named_backup_only_without_the_flag_for_a_data_folder() {
     let home = Home::new();
     assert_eq!(start_filled_server(&home.path("data"), &[]).stop("-TERM"), 0);
     home.run("system backup --offline --data data").done();
@@ -120,12 +120,15 @@ fn database_gets_a_named_backup_although_a_data_folder_is_given() {
     let variables = database_variables(&database);
     home.run_in(&variables, "system restore --data there").fails(2, "use `--trial FOLDER`");
 
-    let restore = format!("system restore {} --keys {} --data there", file.display(), keys.display());
-    let restored = home.run_in(&variables, &restore).done();
+    let restore = format!("system restore {} --keys {}", file.display(), keys.display());
+    home.run_in(&variables, &format!("{restore} --data there")).fails(2, "use `--trial FOLDER`");
+
+    let with_folder = [variables.as_slice(), &[("CHARTER_DATA", "there")]].concat();
+    let restored = home.run_in(&with_folder, &restore).done();
 
     assert!(restored.stderr.contains("Restoring into the database `"), "{restored:?}");
     assert!(!home.path("there/charter.db").exists());
-    home.run_in(&variables, &restore).fails(5, "the store is not empty");
+    home.run_in(&with_folder, &restore).fails(5, "the store is not empty");
     assert_usable(&home, &home.path("there"), &variables, Some("Grace Hopper"));
 }
 
