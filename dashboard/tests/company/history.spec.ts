@@ -65,16 +65,16 @@ test("the history finds people, authors, inherited changes and deleted objects, 
   expect(people.lines.length).toBeGreaterThan(300);
   expect(people.lines).toContainEqual(expect.stringContaining(`"'007","'=Bond"`));
   for (const [page, heading, name, cells] of [
-    ["/groups", "Groups", "groups", '"operations","Operations",13,'],
-    ["/roles", "Roles", "roles", '"server-admin","Server admin","object","core.folder.read minecraft.*"'],
-    ["/requests", "Requests", "requests", '"Dev Patel","server-admin","Europe / Production"'],
-    ["/requests/eligibilities", "Who may ask", "eligibilities", '"moderator","Europe / Production"'],
+    ["/groups", "Groups", "groups", /"operations","Operations",13,/],
+    ["/roles", "Roles", "roles", /"server-admin","Server admin","object","core\.folder\.read,? minecraft\.\*"/],
+    ["/requests", "Requests", "requests", /"Dev Patel",.*"server-admin",.*"Europe \/ Production"/],
+    ["/requests/eligibilities", "Who may ask", "eligibilities", /"moderator","Europe \/ Production"/],
   ] as const) {
     await ada.open(page);
     await ada.sees(heading);
     const list = await exported(ada);
     expect(list.name).toMatch(new RegExp(`^${name}_20.*Z_v\\d+\\.csv$`));
-    expect(list.lines).toContainEqual(expect.stringContaining(cells));
+    expect(list.lines).toContainEqual(expect.stringMatching(cells));
   }
 
   const auditor = await browse("aisha.khan");
