@@ -83,7 +83,7 @@ python3 -m venv --without-pip "$work/venv"
 pip=(python3 -m pip --python "$work/venv/bin/python" --quiet --disable-pip-version-check --no-cache-dir)
 "${pip[@]}" install --no-index "$wheel"
 [ "$("$work/venv/bin/charter" --version)" = "$("$1" --version)" ]
-"$work/venv/bin/charter" test --quiet tests/decisions/precedence.yaml
+"$work/venv/bin/charter" application test --quiet tests/decisions/precedence.yaml
 grep -q pkg:cargo/charter-cli@ "$work"/venv/lib/*/site-packages/*.dist-info/sboms/sbom.cdx.json
 grep -q 'Tokio Contributors' "$work"/venv/lib/*/site-packages/*.dist-info/licenses/THIRD-PARTY-NOTICES
 "${pip[@]}" uninstall --yes charter-server
