@@ -100,7 +100,8 @@ def test_connectors_mirror_an_escalation_and_one_takes_over(node: Node) -> None:
     eventually(lambda: run(*check.split(), variables=administrator))
     alice = administrator | cluster.variables_of("alice") | {"CHARTER_CONFIG": f"{node.folder}/alice.toml"}
     link = installation.charter(server, "user reset-link alice")
-    run("charter", "account", "reset-password", "--stdin", stdin=f"{link}\n{alice['CHARTER_PASSWORD']}\n", variables=alice)
+    answers = f"{link}\n{alice['CHARTER_PASSWORD']}\n"
+    run("charter", "account", "reset-password", "--stdin", stdin=answers, variables=alice)
     run("charter", "login", "alice", variables=alice)
     run(PROGRAMS / "kubectl-escalate", *ESCALATE, variables=alice)
 

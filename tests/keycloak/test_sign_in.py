@@ -45,7 +45,8 @@ def test_step_up_with_a_code_ends_the_old_session_too(site: Installation) -> Non
     old = site.sign_in(grace)
     device = site.call("POST", "/session/device?fresh=true", old).ok().json()
     grace.browser.follow(device["verification_uri_complete"]).ok()
-    new = site.call("POST", "/session/device/token", None, {"device_handle": device["device_handle"]}).ok().json()["secret"]
+    body = {"device_handle": device["device_handle"]}
+    new = site.call("POST", "/session/device/token", None, body).ok().json()["secret"]
     assert [site.is_signed_in(secret) for secret in (old, new)] == [False, True]
 
 
