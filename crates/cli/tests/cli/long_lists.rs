@@ -11,7 +11,10 @@ use charter_events::{
 };
 use charter_testkit::{History, at, ids, to_group, to_user};
 use serde_json::Value;
-use std::collections::BTreeSet;
+use std::{
+    collections::BTreeSet,
+    time::{Duration, Instant},
+};
 
 const ROWS: usize = 1_050;
 const READ: &str = "docs.doc.read";
@@ -121,6 +124,20 @@ fn with_requests(history: History, name: &str, number: usize) -> History {
         .event(asked)
 }
 
+/// A server builds the tables of a long log after its start, and refuses some lists until then.
+fn wait_for_tables(home: &Home) {
+    let is_current = |row: &Value| row["status"] == "following" && row["behind"] == 0;
+    let deadline = Instant::now() + Duration::from_secs(120);
+    loop {
+        let listed = home.run("system projections ls -o json").json();
+        if listed.get("items").unwrap_or(&listed).as_array().unwrap().iter().all(is_current) {
+            return;
+        }
+        assert!(Instant::now() < deadline, "the tables are not built: {listed}");
+        std::thread::sleep(Duration::from_millis(200));
+    }
+}
+
 /// Compares both files of a list, and returns their number of rows.
 fn compare(home: &Home, command: &str, columns: &str) -> usize {
     let rows = csv_rows(home, command);
@@ -149,6 +166,7 @@ fn compare(home: &Home, command: &str, columns: &str) -> usize {
 fn each_list_has_the_same_rows_and_values_in_csv_and_json() {
     let (_server, home) = serve_history(company());
     let review = home.run("review start All --on global -o name").done().stdout;
+    wait_for_tables(&home);
     let document = format!("doc:{}", ids::object("doc", "n0"));
     for (verb, arguments, columns) in LONG_LISTS {
         let arguments = arguments.replace("READER", &ids::user("reader").to_string()).replace("READ", READ);
