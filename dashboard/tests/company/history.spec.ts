@@ -66,9 +66,9 @@ test("the history finds people, authors, inherited changes and deleted objects, 
   expect(people.lines).toContainEqual(expect.stringContaining(`"'007","'=Bond"`));
   for (const [page, heading, name, cells] of [
     ["/groups", "Groups", "groups", /"operations","Operations",13,/],
-    ["/roles", "Roles", "roles", /"server-admin","Server admin","object","core\.folder\.read,? minecraft\.\*"/],
-    ["/requests", "Requests", "requests", /"Dev Patel",.*"server-admin",.*"Europe \/ Production"/],
-    ["/requests/eligibilities", "Who may ask", "eligibilities", /"moderator","Europe \/ Production"/],
+    ["/roles", "Roles", "roles", /"server-admin","Server admin","object","core\.folder\.read, minecraft\.\*"/],
+    ["/requests", "Requests", "requests", /"Dev Patel","server-admin","Production","folder:eu-production"/],
+    ["/requests/eligibilities", "Who may ask", "eligibilities", /"moderator","Production","folder:eu-production"/],
   ] as const) {
     await ada.open(page);
     await ada.sees(heading);

@@ -8,6 +8,7 @@ import { expect, test } from "../support/test";
 const SCREENS = /\/assets\/screens-[\w-]{8}\.js/;
 /** The application's folder, and its three customers with four documents each. */
 const OBJECTS_OF_APPLICATION = 16;
+const USERS_OF_APPLICATION = 9;
 
 const total = async (site: Installation, path: string) => (await site.api<{ total: number }>("GET", path)).total;
 
@@ -27,7 +28,7 @@ test("the command line loads the whole company, and only once", async ({ site })
   await site.useCopyOf(await companyData());
 
   expect(await total(site, "/objects?sort=folders_first&limit=1")).toBe(2_000 + OBJECTS_OF_APPLICATION);
-  expect(await total(site, "/users?kind=person&limit=1")).toBe(301);
+  expect(await total(site, "/users?kind=person&limit=1")).toBe(301 + USERS_OF_APPLICATION);
   expect((await site.api<{ items: unknown[] }>("GET", "/groups")).items).toHaveLength(25);
   await expect(site.addDemo("--company")).rejects.toThrow("this installation is not empty");
 });
@@ -61,7 +62,7 @@ test("an administrator loads the company, also after a lost response", async ({ 
   await expect(ada.row(/Waits for approval/)).toHaveCount(2);
   const objects = plan.stages.flatMap((stage) => stage.requests).filter(({ path }) => path === "/objects");
   expect(await total(site, "/objects?sort=folders_first&limit=1")).toBe(objects.length + OBJECTS_OF_APPLICATION);
-  expect(await total(site, "/users?kind=person&limit=1")).toBe(301);
+  expect(await total(site, "/users?kind=person&limit=1")).toBe(301 + USERS_OF_APPLICATION);
   expect(await site.allows("ana.souza", "minecraft.player.kick", "folder:na-production")).toBe(true);
 });
 
