@@ -36,7 +36,7 @@ const LONG_LISTS: [(&str, &str, &str); 21] = [
     ("object folder ls", "", "name=/name"),
     ("object ls", "", "name=/name"),
     ("request eligibility ls", "", "id=/id role=/role scope_id=/scope"),
-    ("request ls", "", "id=/id user_id=/user/id requested=/opened_at outcome=/state"),
+    ("request ls", "--kind owner", "id=/id user_id=/user/id requested=/opened_at outcome=/state"),
     ("review items", "REVIEW", "item=/number outcome=/state user_id=/subject/user/id"),
     ("role ls", "", "id=/id slug=/slug name=/name"),
     ("system replay periods", "--file log.jsonl --permission READ --object DOC --from 0", "user_id=/user/id"),

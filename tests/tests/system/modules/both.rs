@@ -66,7 +66,9 @@ async fn from_install_to_uninstall(module: &'static str) {
 
     fixture.until_no_process_is_left().await;
     assert_eq!(fs::read_dir(fixture.folder.path()).unwrap().count(), 0);
-    for (list, mentions) in [("module", 0), ("object", 0), ("permission", 0), ("role", 0), ("grant", 1)] {
+    for (list, mentions) in
+        [("application module", 0), ("object", 0), ("application permission", 0), ("role", 0), ("grant", 1)]
+    {
         assert_eq!(
             fixture.cli(&format!("{list} ls")).matches(module).count(),
             mentions,
