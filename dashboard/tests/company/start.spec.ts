@@ -9,6 +9,7 @@ const SCREENS = /\/assets\/screens-[\w-]{8}\.js/;
 /** The application's folder, and its three customers with four documents each. */
 const OBJECTS_OF_APPLICATION = 16;
 const USERS_OF_APPLICATION = 9;
+const GROUPS_OF_APPLICATION = 3;
 
 const total = async (site: Installation, path: string) => (await site.api<{ total: number }>("GET", path)).total;
 
@@ -29,7 +30,7 @@ test("the command line loads the whole company, and only once", async ({ site })
 
   expect(await total(site, "/objects?sort=folders_first&limit=1")).toBe(2_000 + OBJECTS_OF_APPLICATION);
   expect(await total(site, "/users?kind=person&limit=1")).toBe(301 + USERS_OF_APPLICATION);
-  expect((await site.api<{ items: unknown[] }>("GET", "/groups")).items).toHaveLength(25);
+  expect((await site.api<{ items: unknown[] }>("GET", "/groups")).items).toHaveLength(25 + GROUPS_OF_APPLICATION);
   await expect(site.addDemo("--company")).rejects.toThrow("this installation is not empty");
 });
 
