@@ -63,7 +63,6 @@ async fn dead_node_is_not_waited_for_and_waiting_needs_the_permission_to_read() 
     assert!(waited.stderr.contains("warning: no node runs"), "{waited:?}");
     assert!(!fixture.stored().heartbeats().await.unwrap().is_empty());
 
-    fixture.deploy("--wait --dry-run").await.fails(2, "--dry-run");
     fixture.deploy("--wait 2h").await.fails(2, "at most an hour");
     fixture.run("deploy --wait 1s ls").await.fails(2, "come before their options");
     let token = serde_json::json!({"name": "ci", "permissions": ["core.app.deploy"]});

@@ -81,7 +81,7 @@ pub(super) async fn rollback_that_reopens_needs_the_flag(fixture: &Fixture) {
     let refused = fixture.deploy("--rollback").await;
     refused.fails(5, "access room: existing -> open");
     refused.fails(5, "--allow-reopen");
-    let planned = fixture.deploy("--rollback --allow-reopen --dry-run").await.done();
+    let planned = fixture.deploy("--rollback --allow-reopen --preview").await.done();
     assert!(planned.stdout.starts_with("access room: existing -> open\nWould roll"), "{planned:?}");
     assert_eq!(fixture.rule("room").await, "existing");
 

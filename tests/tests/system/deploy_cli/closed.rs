@@ -17,7 +17,7 @@ pub(super) async fn class_that_had_a_rule_returns_only_with_an_explicit_one(fixt
     let collected = fixture.run("deploy collect --app APP --keep 1 --older-than 0").await.done();
     assert!(collected.stdout.contains("Deleted"), "{collected:?}");
 
-    for flags in ["", "--dry-run"] {
+    for flags in ["", "--preview"] {
         let refused = fixture.deploy(&format!("{ALL} {flags}")).await;
         refused.fails(1, "it had the rule internal at sequence 1: give --access vault=MODE");
     }
@@ -65,7 +65,7 @@ pub(super) async fn component_that_nodes_can_not_run_is_refused_before_the_switc
 
     for (flags, message) in [
         ("--actor room=empty.wasm", "it does not export `fetch`"),
-        ("--actor room=empty.wasm --dry-run", "it does not export `fetch`"),
+        ("--actor room=empty.wasm --preview", "it does not export `fetch`"),
         ("--actor room=y.wasm --actor spare=cut.wasm", "class `spare`: it is not valid for nodes"),
     ] {
         fixture.deploy(flags).await.fails(1, message);
@@ -96,7 +96,7 @@ async fn versions_of_one_app_are_limited_in_bytes() {
     fixture.deploy("--access room=existing:1").await.done();
     fixture.deploy("--access room=existing:2").await.done();
 
-    for flags in ["--access room=internal", "--access room=internal --dry-run"] {
+    for flags in ["--access room=internal", "--access room=internal --preview"] {
         fixture.deploy(flags).await.fails(1, "would have 2 MiB, and may have 1 MiB");
     }
 

@@ -24,7 +24,7 @@ pub(super) async fn service_deploys_one_app_and_no_other(fixture: &Fixture) {
 
     let head = fixture.events().await.len();
     for other in ["APP-2", "APP-new"] {
-        for flags in ["--actor room=y.wasm", "--access room=internal", "--rollback", "--dry-run"] {
+        for flags in ["--actor room=y.wasm", "--access room=internal", "--rollback", "--preview"] {
             fixture
                 .run_as(&service, &format!("deploy --app {other} {flags}"))
                 .await
@@ -98,7 +98,7 @@ pub(super) async fn app_of_another_tool_is_not_taken_over_by_creating_it(fixture
     fixture.run("grant allow creator --role creator").await.done();
 
     for line in
-        ["object create core-app:APP", "deploy --app APP --dry-run", "deploy --app APP --actor room=y.wasm"]
+        ["object create core-app:APP", "deploy --app APP --preview", "deploy --app APP --actor room=y.wasm"]
     {
         fixture.run_as(&creator, line).await.fails(3, "`core.app.deploy` platform-wide");
     }

@@ -27,7 +27,7 @@ pub(super) async fn flags_are_checked_and_renames_are_warned_about(fixture: &Fix
     ] {
         fixture.deploy(flags).await.fails(code, message);
     }
-    let planned = fixture.deploy("--actor room=x.wasm --dry-run").await.done();
+    let planned = fixture.deploy("--actor room=x.wasm --preview").await.done();
     assert!(planned.stdout.starts_with("class room: added, open\nWould deploy"), "{planned:?}");
     assert_eq!(fixture.stored().stored_versions().await.unwrap(), []);
 
@@ -69,7 +69,7 @@ pub(super) async fn versions_are_listed_compared_and_collected(fixture: &Fixture
     for (flags, expected) in [
         ("--keep 0", String::new()),
         ("--older-than 0", String::new()),
-        ("--keep 0 --older-than 0 --dry-run", format!("Would delete version {}.\n", versions[0])),
+        ("--keep 0 --older-than 0 --preview", format!("Would delete version {}.\n", versions[0])),
         ("--keep 1 --older-than 0", format!("Deleted version {}.\n", versions[0])),
     ] {
         assert_eq!(fixture.run(&format!("deploy collect --app APP {flags}")).await.done().stdout, expected);

@@ -18,7 +18,7 @@ pub(super) async fn missing_bucket_is_not_taken_for_an_empty_one(s3: &S3) {
         installation = installation.with_env(name, value);
     }
     let fixture = Fixture::start(installation, address, bucket, None, tempfile::tempdir().unwrap()).await;
-    for flags in ["--actor room=x.wasm --dry-run", "--actor room=x.wasm"] {
+    for flags in ["--actor room=x.wasm --preview", "--actor room=x.wasm"] {
         fixture.deploy(flags).await.fails(5, "(no_such_bucket)");
     }
 }
