@@ -16,8 +16,9 @@ pub struct ScimUser {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(read_only, nullable = false)]
     pub id: Option<String>,
-    /// The name for signing in. It must be unique; upper and lower case are the same.
-    #[schema(max_length = 128)]
+    /// The name for signing in. It must be unique; upper and lower case are the same. A request must have it. A
+    /// response lacks it only if `attributes` or `excludedAttributes` leaves it out.
+    #[schema(max_length = 128, required = false)]
     pub user_name: String,
     /// The display name.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -58,8 +59,9 @@ pub struct ScimGroup {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(read_only, nullable = false)]
     pub id: Option<String>,
-    /// The display name.
-    #[schema(max_length = 128)]
+    /// The display name. A request must have it. A response lacks it only if `attributes` or `excludedAttributes`
+    /// leaves it out.
+    #[schema(max_length = 128, required = false)]
     pub display_name: String,
     /// The id of the group in the client's directory.
     #[serde(default, skip_serializing_if = "Option::is_none")]
