@@ -97,6 +97,11 @@ fn by_name(commands: &[Listed<'_>], word: &str) -> Option<String> {
         commands.iter().filter(|listed| is_called(listed.command, word)).collect();
     found.sort_by_key(|listed| listed.path.matches(' ').count());
     let first = found.first()?;
+    // Such a command does a job of its own, as `backup` does. A script must not be sent to the list in its place.
+    let runs_alone = first.command.get_name() == word && !first.command.is_subcommand_required_set();
+    if first.command.has_subcommands() && runs_alone {
+        return Some(described(first));
+    }
     if first.command.has_subcommands() || found.len() == 1 {
         return by_noun_and_verb(commands, word, "ls").or_else(|| Some(described(first)));
     }

@@ -98,6 +98,8 @@ mod tests {
             ("undo", "`charter undo last`"),
             ("-q create team ops", "`charter group create`"),
             ("delete-user bob", "`charter user rm`"),
+            ("backup --offline", "`charter system backup`:"),
+            ("backups", "`charter system backup ls`"),
             ("users", "`charter user ls`"),
             ("list permissions", "`charter application permission ls`"),
             ("user describe bob", "`charter user show`"),
