@@ -125,25 +125,36 @@ pub(crate) struct TerminalProver {
 }
 
 impl TerminalProver {
-    async fn replace_session(&self, secret: Secret) -> Outcome<Option<Secret>> {
+    async fn replace_session(&self, secret: Secret, demand: Demand) -> Outcome<Option<Secret>> {
         let _hidden = hide_progress();
-        self.out.warn("This step needs a fresh proof of who you are.");
+        self.out.warn(match demand {
+            Demand::FreshProof => "This step needs a fresh proof of who you are.",
+            Demand::RecentSignIn => "You signed in a while ago, so prove again who you are.",
+        });
         let client = Client::new(self.server.clone(), Some(secret), None)?;
-        let started = step_up(&client, Demand::FreshProof, AnswerSource::Terminal, self.out).await?;
+        let started = step_up(&client, demand, AnswerSource::Terminal, self.out).await?;
         contexts::save_session(&self.context, &self.server, &started).map_err(|failure| {
             failure.hint("your session was replaced: `charter login` signs you in again")
         })?;
         Ok(started.secret)
     }
-}
 
-impl Prover for TerminalProver {
-    fn step_up(&self, secret: Secret) -> Proving<'_> {
+    fn prove(&self, secret: Secret, demand: Demand) -> Proving<'_> {
         Box::pin(async move {
-            self.replace_session(secret).await.unwrap_or_else(|failure| {
+            self.replace_session(secret, demand).await.unwrap_or_else(|failure| {
                 self.out.warn(&failure.describe());
                 None
             })
         })
+    }
+}
+
+impl Prover for TerminalProver {
+    fn step_up(&self, secret: Secret) -> Proving<'_> {
+        self.prove(secret, Demand::FreshProof)
+    }
+
+    fn sign_in_again(&self, secret: Secret) -> Proving<'_> {
+        self.prove(secret, Demand::RecentSignIn)
     }
 }

@@ -40,6 +40,8 @@ pub struct Context<'a> {
     pub purpose: Option<Purpose<'a>>,
     /// Whether the caller has just proved who they are.
     pub has_fresh_proof: bool,
+    /// Whether the caller uses a session, and proved who they are in the last ten minutes.
+    pub has_recent_sign_in: bool,
     /// Whether the command is a subcommand of another command.
     pub(crate) is_subcommand: bool,
     /// Disabled guards. Tests use them to prove that a test covers each guard; the product has no such switch.
@@ -58,6 +60,7 @@ impl<'a> Context<'a> {
             if_match: None,
             purpose: None,
             has_fresh_proof: false,
+            has_recent_sign_in: false,
             is_subcommand: false,
             #[cfg(feature = "mutants")]
             disabled_guards: crate::Guards::NONE,
@@ -78,6 +81,13 @@ impl<'a> Context<'a> {
         self
     }
 
+    /// Says whether the caller's sign-in is recent.
+    #[must_use]
+    pub fn recent_sign_in(mut self, has_recent_sign_in: bool) -> Self {
+        self.has_recent_sign_in = has_recent_sign_in;
+        self
+    }
+
     /// Names the reason that will be recorded with the command.
     #[must_use]
     pub fn recorded_reason(mut self, reason: Option<&'a str>) -> Self {
@@ -95,6 +105,7 @@ impl<'a> Context<'a> {
             if_match: None,
             purpose: None,
             has_fresh_proof: self.has_fresh_proof,
+            has_recent_sign_in: self.has_recent_sign_in,
             is_subcommand: true,
             #[cfg(feature = "mutants")]
             disabled_guards: self.disabled_guards,

@@ -19,7 +19,9 @@ use crate::{
         factor_protection::require_no_way_past_factors,
         home_boundary::require_homes_respected,
         last_administrator::require_lasting_administrator,
-        privilege::{mark_unvouched_openings, require_confirmed_gainers, require_trusted_opener},
+        privilege::{
+            mark_unvouched_openings, require_confirmed_gainers, require_presence, require_trusted_opener,
+        },
         purpose::require_purpose,
         size_limits::require_within_limits,
         step_up::require_demanded_proof,
@@ -152,5 +154,6 @@ fn check_fresh_proof(
     if command.consists_of_subcommands() {
         return Ok(());
     }
-    require_demanded_proof(policy, command, events, ctx)
+    require_demanded_proof(policy, command, events, ctx)?;
+    require_presence(policy, command, events, ctx)
 }

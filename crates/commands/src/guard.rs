@@ -199,6 +199,8 @@ guards! {
     NoWayPastFactor,
     /// The caller has a fresh proof if the effect of the command demands one.
     FreshProof,
+    /// A person makes a way into another's account only after a recent sign-in, and never with a token.
+    PresentToOpen,
     /// Only an administrator, or the owner of a home within that home, starts an access review or closes it early.
     AdministratorForReview,
     /// An item of a review is answered by a person whose access it is not.

@@ -87,6 +87,8 @@ codes! {
     InactiveCaller "inactive_caller" Forbidden;
     /// This command can't be sent with a token: the user has to sign in.
     SessionRequired "session_required" Forbidden;
+    /// Your [sign-in is not recent](credentials.md#recent-sign-ins).
+    RecentSignInRequired "recent_sign_in_required" Forbidden;
     /// Only the control plane itself sends this command.
     SystemOnly "system_only" Forbidden;
     /// Only the module that owns the resource, or an administrator, may do this. No caller can change the namespace

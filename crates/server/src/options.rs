@@ -102,7 +102,8 @@ pub(crate) struct Setup {
 }
 
 impl Options {
-    /// Returns the options with the store in a folder of the caller's choice, for a temporary installation.
+    /// Returns the options with the store in a folder of the caller's choice, for a temporary installation. Such an
+    /// installation has no step-up, because scripts set it up.
     ///
     /// # Errors
     /// If they name a store or a stream: a temporary installation must not touch those of a real one.
@@ -112,7 +113,7 @@ impl Options {
                 "a temporary installation takes none of `--data`, `--database-url` and `--nats-url`";
             return Err(ServerError::usage(message));
         }
-        Ok(Self { store: StoreArgs::in_folder(folder), ..self })
+        Ok(Self { store: StoreArgs::in_folder(folder), accounts: self.accounts.without_step_up(), ..self })
     }
 
     /// Reads the files that the options name, and fails at the first setting that can't be used.

@@ -74,7 +74,7 @@ fn hint_for(refusal: &Refusal) -> Option<&'static str> {
         (StatusCode::FORBIDDEN, Some("factor_required")) => {
             Some("`charter account factor add` adds a second factor")
         }
-        (StatusCode::CONFLICT, Some("no_session")) => {
+        (StatusCode::CONFLICT, Some("no_session")) | (StatusCode::FORBIDDEN, Some("session_required")) => {
             Some("sign in with `charter login`, and leave out the token")
         }
         (StatusCode::CONFLICT, Some("enrolment_expired")) => {

@@ -46,6 +46,7 @@ impl Decide for CreateIntegration {
             kind: UserKind::Service,
             profile: self.profile.clone(),
             has_password: false,
+            has_address: false,
         };
         let mut events = self.catalog.with_stored_types(policy).decide(policy, ctx)?.events;
         events.extend(register.decide(policy, ctx)?.events);

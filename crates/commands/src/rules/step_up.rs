@@ -12,7 +12,7 @@ use charter_events::{
     Event, FactorEvent, FeatureEvent, GrantEvent, GroupEvent, ModuleEvent, Pattern, RoleEvent, Scope,
     Subject, Timestamp, UserEvent,
 };
-use charter_policy::{Caller, GrantView, Policy, privileged_keys_in};
+use charter_policy::{Caller, GrantView, Policy, UserStatus, privileged_keys_in};
 use std::collections::BTreeSet;
 
 /// Refuses a command whose effect demands a fresh proof that the caller does not have.
@@ -178,9 +178,32 @@ fn passes_privilege_on(policy: &Policy, command: &Command, events: &[Event], ctx
     let replaces_keepers =
         matches!(command, Command::HandOver(_) | Command::ConfirmIdentity(_) | Command::AcceptAccounts(_));
     (replaces_keepers && !events.is_empty())
-        || events.iter().any(|event| puts_privilege_in_force(policy, event, ctx.now))
+        || events.iter().any(|event| {
+            puts_privilege_in_force(policy, event, ctx.now)
+                && !frees_only_inactive_user(policy, event, events)
+        })
         || !subjects_given_privileges(policy, events, ctx.now).is_empty()
         || opened_accounts(policy, command, events, ctx.caller).into_iter().any(is_privileged)
+}
+
+/// Whether an event takes a membership or a grant from a user who is inactive after the command. So an offboarding
+/// needs no proof for the leaver's denies and ceilings. Reactivating a privileged account does need a proof.
+fn frees_only_inactive_user(policy: &Policy, event: &Event, events: &[Event]) -> bool {
+    let freed = match event {
+        Event::GroupMemberRemoved(e) => Some(Subject::User(e.user)),
+        Event::GrantRevoked(e) => policy.grant(e.grant).map(|grant| grant.subject),
+        Event::GrantEnded(e) => policy.grant(e.grant).map(|grant| grant.subject),
+        _ => None,
+    };
+    let Some(Subject::User(user)) = freed else { return false };
+    let stops_user = |event: &Event| match event {
+        Event::UserSuspended(e) => e.user == user,
+        Event::UserDeletionScheduled(e) => e.user == user,
+        Event::UserErased(e) => e.user == user,
+        _ => false,
+    };
+    let is_stopped = |status| matches!(status, UserStatus::Suspended | UserStatus::AwaitingDeletion);
+    policy.user(user).is_some_and(|user| is_stopped(user.status)) || events.iter().any(stops_user)
 }
 
 /// Whether an event makes a privileged permission usable, for example by lifting a suspension, a deny or a ceiling.

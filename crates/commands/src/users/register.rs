@@ -28,6 +28,8 @@ pub struct RegisterUser {
     pub profile: SealedProfile,
     /// Whether a password is stored together with this command.
     pub has_password: bool,
+    /// Whether the profile has an e-mail address, to which a reset link could be sent.
+    pub has_address: bool,
 }
 
 impl Decide for RegisterUser {

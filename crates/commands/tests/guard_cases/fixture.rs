@@ -48,6 +48,7 @@ pub(crate) struct World {
     pub(crate) limits: Limits,
     pub(crate) if_match: Option<Offset>,
     pub(crate) has_fresh_proof: bool,
+    pub(crate) has_recent_sign_in: bool,
     ids: IdCounter,
     /// The events since the beginning, with their actors in `actors`. If the policy is reset to an earlier version, the
     /// log continues from there.
@@ -116,6 +117,7 @@ impl World {
             limits: Limits::default(),
             if_match: None,
             has_fresh_proof: true,
+            has_recent_sign_in: true,
             ids: IdCounter(SequentialIds::new()),
             log: Vec::new(),
             actors: Vec::new(),
@@ -194,7 +196,8 @@ impl World {
         let command = self.prepare(command);
         let context = Context::new(caller, self.now, &mut self.ids, &self.limits)
             .if_match(self.if_match)
-            .fresh_proof(self.has_fresh_proof);
+            .fresh_proof(self.has_fresh_proof)
+            .recent_sign_in(self.has_recent_sign_in);
         #[cfg(feature = "mutants")]
         let context = {
             let mut context = context;

@@ -35,7 +35,13 @@ fn recoveries(who: &str) -> [Command; 3] {
 }
 
 fn register(who: &str) -> RegisterUser {
-    RegisterUser { user: user(who), kind: UserKind::Person, profile: ids::profile(who), has_password: false }
+    RegisterUser {
+        user: user(who),
+        kind: UserKind::Person,
+        profile: ids::profile(who),
+        has_password: false,
+        has_address: false,
+    }
 }
 
 fn promotion(who: &str) -> IssueGrant {
@@ -191,20 +197,19 @@ cases! {
     }
 
     fn demotion_is_no_way_around_the_proof_for_opening_an_administrator() {
-        for thief in [by_token("root", ids::token("stolen")), caller("root")] {
-            let mut w = World::with(|h| h.administrator("b").event(password("b")));
-            w.limits.proof_demands = ProofDemand::ALL.into();
-            w.has_fresh_proof = false;
-            let demotion = execute(&mut w, "root", revoke("administrator:b"));
-            w.ok_as(&thief, reset("b"));
-            w.refused_as(&thief, hand_over("b"), Code::InsufficientUserAuthentication);
+        let thief = by_token("robot", ids::token("stolen"));
+        let mut w = World::with(|h| h.administrator("b").event(password("b")).service("robot").administrator("robot"));
+        w.limits.proof_demands = ProofDemand::ALL.into();
+        w.has_fresh_proof = false;
+        let demotion = execute(&mut w, "root", revoke("administrator:b"));
+        w.ok_as(&thief, reset("b"));
+        w.refused_as(&thief, hand_over("b"), Code::InsufficientUserAuthentication);
 
-            w.has_fresh_proof = true;
-            w.refused("root", demotion.undo(), Code::IdentityNotConfirmed);
-            w.refused("root", promotion("b"), Code::IdentityNotConfirmed);
-            w.ok("root", hand_over("b"));
-            w.accepts("root", promotion("b"));
-        }
+        w.has_fresh_proof = true;
+        w.refused("root", demotion.undo(), Code::IdentityNotConfirmed);
+        w.refused("root", promotion("b"), Code::IdentityNotConfirmed);
+        w.ok("root", hand_over("b"));
+        w.accepts("root", promotion("b"));
     }
 
     fn first_link_of_a_new_colleague_needs_no_proof() {

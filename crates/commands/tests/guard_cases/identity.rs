@@ -84,8 +84,7 @@ cases! {
             user: user("new"),
             kind: UserKind::Person,
             profile: known_as("new", Some(to)),
-            has_password: false,
-        };
+            has_password: false, has_address: false };
         w.accepts("root", link("b", Some("other")));
         w.accepts("root", register("other"));
         w.ok(
@@ -121,8 +120,7 @@ cases! {
             user: user("new"),
             kind: UserKind::Service,
             profile: known_as("new", Some("other")),
-            has_password: false,
-        };
+            has_password: false, has_address: false };
         w.accepts("root", RegisterUser { kind: UserKind::Person, ..robot.clone() });
         w.refused("root", robot, Code::InvalidCredential);
         w.ok("root", link("robot", Some("other")));

@@ -60,6 +60,7 @@ pub(crate) fn register(name: &str) -> RegisterUser {
         kind: UserKind::Person,
         profile: ids::profile(name),
         has_password: false,
+        has_address: false,
     }
 }
 

@@ -45,6 +45,7 @@ mod last_administrator;
 mod modules;
 mod no_escalation;
 mod offboarding;
+mod presence;
 mod random_commands;
 mod removals;
 #[cfg(feature = "mutants")]
@@ -85,6 +86,7 @@ fn all_cases() -> Vec<(&'static str, fn())> {
         expiry::CASES,
         factors::CASES,
         step_up::CASES,
+        presence::CASES,
         grants::CASES,
         groups::CASES,
         identity::CASES,

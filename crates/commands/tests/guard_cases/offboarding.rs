@@ -9,7 +9,7 @@ use charter_events::Scope;
 
 const START: &str = "srv.server.start";
 
-fn offboard(who: &str, successor: Option<&str>) -> OffboardUser {
+pub(crate) fn offboard(who: &str, successor: Option<&str>) -> OffboardUser {
     OffboardUser {
         user: user(who),
         successor: successor.map(user),

@@ -153,6 +153,7 @@ fn humans_find_a_way_in_without_each_guard_on_people() {
         (Guard::CommandPermission, Harm::CredentialEnded, 0),
         (Guard::DemandBindsRole, Harm::DemandAvoided, 0),
         (Guard::FreshProof, Harm::StepUpAvoided, 2),
+        (Guard::PresentToOpen, Harm::WayInWhileAbsent, 2),
         (Guard::EligibilityEndsForItsGiver, Harm::WayBack, 16),
         (Guard::SeparationOfDuties, Harm::OwnRequestApproved, 0),
         (Guard::MarkUnvouched, Harm::PrivilegedAccountTaken, 31),

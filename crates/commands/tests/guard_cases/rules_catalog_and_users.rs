@@ -16,6 +16,7 @@ fn register(name: &str) -> RegisterUser {
         kind: UserKind::Person,
         profile: ids::profile(name),
         has_password: false,
+        has_address: false,
     }
 }
 
@@ -139,8 +140,7 @@ cases! {
             user: user("r3"),
             kind: UserKind::Service,
             profile: ids::profile("r3"),
-            has_password: false,
-        };
+            has_password: false, has_address: false };
         w.ok("root", robot);
         w.refused("root", link("r3", true), Code::InvalidCredential);
     }

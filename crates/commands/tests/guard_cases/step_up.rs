@@ -65,7 +65,7 @@ cases! {
                 needs_proof(&mut w, "root", way.clone());
             }
             needs_no_proof(&mut w, "root", issue("a", &["srv.server.start"], Scope::Global));
-            needs_no_proof(&mut w, "root", reset("a"));
+            needs_proof(&mut w, "root", reset("a"));
             needs_no_proof(&mut w, "root", leave("admins", "d"));
         }
     }

@@ -18,7 +18,13 @@ fn invitation(who: &str) -> InviteUser {
 }
 
 fn register(who: &str, has_password: bool) -> RegisterUser {
-    RegisterUser { user: user(who), kind: UserKind::Person, profile: ids::profile(who), has_password }
+    RegisterUser {
+        user: user(who),
+        kind: UserKind::Person,
+        profile: ids::profile(who),
+        has_password,
+        has_address: false,
+    }
 }
 
 fn invite_and_join(w: &mut World, by: &str, who: &str) {

@@ -24,8 +24,6 @@ error_codes! {
     WRONG_SECRET 403 "wrong_secret";
     /// Send the current password with the request.
     CURRENT_PASSWORD_REQUIRED 403 "current_password_required";
-    /// Your [sign-in is not recent](credentials.md#recent-sign-ins).
-    RECENT_SIGN_IN_REQUIRED 403 "recent_sign_in_required";
     /// The installation has no public URL with a host name.
     PASSKEYS_UNAVAILABLE 409 "passkeys_unavailable";
     /// The enrolment of a factor is finished, or older than ten minutes.

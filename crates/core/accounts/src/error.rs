@@ -88,7 +88,7 @@ impl IdentityError {
             Self::WrongSecret { .. } => codes::WRONG_SECRET,
             Self::CurrentPasswordRequired => codes::CURRENT_PASSWORD_REQUIRED,
             Self::RecentSignInRequired | Self::RecentSignInAtProviderRequired => {
-                codes::RECENT_SIGN_IN_REQUIRED
+                charter_commands::Code::RecentSignInRequired.error_code()
             }
             Self::PasswordsOff => codes::PASSWORDS_OFF,
             Self::TooManyAttempts { .. } => codes::TOO_MANY_ATTEMPTS,

@@ -193,7 +193,13 @@ impl Accounts {
         let names = Profile { username, display_name, email, login_name, external_id, identity };
         let PreparedUser { user, profile, key } = self.prepare_user_for(&caller, &names)?;
         let released = self.release_names(&caller, &profile).await?;
-        let register = RegisterUser { user, kind: UserKind::Person, profile, has_password: false };
+        let register = RegisterUser {
+            user,
+            kind: UserKind::Person,
+            profile,
+            has_password: false,
+            has_address: names.email.is_some(),
+        };
         let suspension = (!active).then(|| Command::from(SuspendUser { user }));
         let creation: Vec<Command> = [Command::from(register)].into_iter().chain(suspension).collect();
         let request = |commands| Request {

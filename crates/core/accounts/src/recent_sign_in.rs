@@ -8,11 +8,8 @@ use charter_commands::{Code, Refusal};
 use charter_engine::{CredentialCheck, Request};
 use charter_events::{ProfileField, UserId};
 
-/// For how long a sign-in counts as recent.
-const RECENT_SECONDS: u32 = 600;
-
 impl Accounts {
-    /// Refuses a session that is older than `RECENT_SECONDS`, unless the request contains the user's current
+    /// Refuses a session that is older than ten minutes, unless the request contains the user's current
     /// password. Tokens are not refused here: the command decides what they may do.
     ///
     /// # Errors
@@ -30,9 +27,8 @@ impl Accounts {
         }
     }
 
-    /// The one rule for the age of a sign-in. A token is no session, so it is never old.
     pub(crate) fn is_old_session(&self, credential: &CredentialCheck) -> bool {
-        credential.is_session_older_than(RECENT_SECONDS, self.engine.now())
+        credential.is_old_session(self.engine.now())
     }
 
     /// Refuses a command from an old session. A command that is refused anyway gets its own error, and a preview gives

@@ -92,7 +92,8 @@ impl Accounts {
             identity: None,
         };
         let PreparedUser { user, profile, key } = self.prepare_user_for(caller, &names)?;
-        let register = RegisterUser { user, kind: UserKind::Person, profile, has_password: false };
+        let register =
+            RegisterUser { user, kind: UserKind::Person, profile, has_password: false, has_address: false };
         Ok(PlannedUser { user, goal: UserGoal::New(register), key: Some(key) })
     }
 }

@@ -221,7 +221,13 @@ impl Accounts {
     ) -> Result<Receipt, IdentityError> {
         let NewUser { kind, profile: names, password } = new;
         let PreparedUser { user, profile, key } = self.prepare_user_for(&caller, &names)?;
-        let register = Command::from(RegisterUser { user, kind, profile, has_password: password.is_some() });
+        let register = Command::from(RegisterUser {
+            user,
+            kind,
+            profile,
+            has_password: password.is_some(),
+            has_address: names.email.is_some(),
+        });
         let further = further(user);
         let command = if further.is_empty() {
             register

@@ -6,6 +6,9 @@ use charter_policy::Policy;
 use charter_store::{CredentialKind, CredentialRow};
 use std::sync::Arc;
 
+/// For how long a sign-in counts as recent.
+const RECENT_SECONDS: u32 = 600;
+
 /// The credential that a caller authenticated with.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub enum Credential {
@@ -24,10 +27,15 @@ impl CredentialCheck {
         self.is_session() && self.proved_at().is_some_and(|at| is_within(FRESH_PROOF_SECONDS, at, now))
     }
 
-    /// Whether this is a session whose user proved who they are more than some seconds ago. If the identity provider
+    /// Whether this is a session whose user proved who they are in the last ten minutes. If the identity provider
     /// stated no time, the beginning of the session is all that is known, and counts instead.
-    pub fn is_session_older_than(&self, seconds: u32, now: Timestamp) -> bool {
-        self.is_session() && !is_within(seconds, self.proved_at().unwrap_or(self.0.created_at), now)
+    pub fn has_recent_sign_in(&self, now: Timestamp) -> bool {
+        self.is_session() && is_within(RECENT_SECONDS, self.proved_at().unwrap_or(self.0.created_at), now)
+    }
+
+    /// Whether this is a session without a recent sign-in. A token is no session, so it is never old.
+    pub fn is_old_session(&self, now: Timestamp) -> bool {
+        self.is_session() && !self.has_recent_sign_in(now)
     }
 
     fn is_session(&self) -> bool {

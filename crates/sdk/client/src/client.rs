@@ -5,7 +5,7 @@ use crate::{
     idempotency::IdempotencyKeys,
     request::Request,
     response::{Metadata, RESPONSE_MEBIBYTES_MAX, Response, Rows},
-    step_up::{Prover, Session},
+    step_up::{Demand, Prover, Session},
 };
 use charter_api_types::{List, Secret};
 use reqwest::{Certificate, Method, redirect};
@@ -222,10 +222,8 @@ impl Client {
         let Some(session) = &self.session else { return self.send_once(request).await };
         let secret = session.secret().await;
         let result = self.with_secret(Some(secret.clone())).send_once(request.clone()).await;
-        if !result.as_ref().is_err_and(Error::needs_fresh_proof) {
-            return result;
-        }
-        match session.fresher_than(&secret).await {
+        let Some(demand) = result.as_ref().err().and_then(Demand::of) else { return result };
+        match session.fresher_than(&secret, demand).await {
             Some(fresher) => self.with_secret(Some(fresher)).send_once(request).await,
             None => result,
         }

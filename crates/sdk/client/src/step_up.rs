@@ -1,6 +1,7 @@
 //! Giving a fresh proof when the server demands one. A step-up replaces the session, so all copies of a client share
 //! its secret.
 
+use crate::Error;
 use charter_api_types::Secret;
 use std::{future::Future, pin::Pin};
 use tokio::sync::Mutex;
@@ -12,6 +13,30 @@ pub type Proving<'a> = Pin<Box<dyn Future<Output = Option<Secret>> + Send + 'a>>
 pub trait Prover: Send + Sync {
     /// Steps up the session with this secret. It tells the user itself why that failed.
     fn step_up(&self, secret: Secret) -> Proving<'_>;
+
+    /// Does the same after `recent_sign_in_required`. An identity provider need not state the time of that sign-in.
+    fn sign_in_again(&self, secret: Secret) -> Proving<'_> {
+        self.step_up(secret)
+    }
+}
+
+/// What a refusal asks of a session.
+#[derive(Clone, Copy)]
+pub(crate) enum Demand {
+    FreshProof,
+    RecentSignIn,
+}
+
+impl Demand {
+    pub(crate) fn of(error: &Error) -> Option<Self> {
+        match error {
+            Error::Refused(refusal) if refusal.needs_fresh_proof() => Some(Self::FreshProof),
+            Error::Refused(refusal) if refusal.code() == Some("recent_sign_in_required") => {
+                Some(Self::RecentSignIn)
+            }
+            _ => None,
+        }
+    }
 }
 
 pub(crate) struct Session {
@@ -36,10 +61,14 @@ impl Session {
     }
 
     /// Returns a secret with a fresher proof than the refused one. Requests that are refused together share a step-up.
-    pub(crate) async fn fresher_than(&self, refused: &Secret) -> Option<Secret> {
+    pub(crate) async fn fresher_than(&self, refused: &Secret, demand: Demand) -> Option<Secret> {
         let mut state = self.state.lock().await;
         if state.secret == *refused && !state.is_declined {
-            match self.prover.step_up(refused.clone()).await {
+            let proving = match demand {
+                Demand::FreshProof => self.prover.step_up(refused.clone()),
+                Demand::RecentSignIn => self.prover.sign_in_again(refused.clone()),
+            };
+            match proving.await {
                 Some(secret) => state.secret = secret,
                 None => state.is_declined = true,
             }

@@ -43,9 +43,11 @@ pub(crate) struct AccountArgs {
     #[arg(long, env = "CHARTER_REQUIRE_FACTOR", value_name = "USERS", value_parser = parse_requirement)]
     require_factor: Option<FactorRequirement>,
     /// Steps that need a proof of identity from the last five minutes, which a token can't give: `all`, or any of
-    /// `administrator`, `module`, `node`, `backup`, `keys` and `weakening`, separated by commas
-    #[arg(long, env = "CHARTER_STEP_UP", value_name = "STEPS", value_parser = parse_demands)]
-    step_up: Option<BTreeSet<ProofDemand>>,
+    /// `administrator`, `module`, `node`, `backup`, `keys` and `weakening`, separated by commas. With `none`, a
+    /// token or an unattended session can make an administrator
+    #[arg(long, env = "CHARTER_STEP_UP", value_name = "STEPS", default_value = "administrator")]
+    #[arg(value_parser = parse_demands)]
+    step_up: BTreeSet<ProofDemand>,
 }
 
 fn parse_requirement(text: &str) -> std::result::Result<FactorRequirement, String> {
@@ -54,13 +56,15 @@ fn parse_requirement(text: &str) -> std::result::Result<FactorRequirement, Strin
 }
 
 fn parse_demands(text: &str) -> std::result::Result<BTreeSet<ProofDemand>, String> {
-    if text.trim() == "all" {
-        return Ok(ProofDemand::ALL.into());
+    match text.trim() {
+        "all" => return Ok(ProofDemand::ALL.into()),
+        "none" => return Ok(BTreeSet::new()),
+        _ => {}
     }
     let parse = |name: &str| {
         let named = ProofDemand::ALL.into_iter().find(|demand| demand.as_str() == name.trim());
         named.ok_or_else(|| {
-            format!("use `all`, or any of {}", ProofDemand::ALL.map(ProofDemand::as_str).join(", "))
+            format!("use `all`, `none`, or any of {}", ProofDemand::ALL.map(ProofDemand::as_str).join(", "))
         })
     };
     text.split(',').map(parse).collect()
@@ -75,6 +79,10 @@ impl AccountArgs {
         Err(ServerError::usage(
             "without passwords, users need an identity provider: `--oidc-issuer` is missing",
         ))
+    }
+
+    pub(crate) fn without_step_up(self) -> Self {
+        Self { step_up: BTreeSet::new(), ..self }
     }
 
     fn users(&self) -> Result<PasswordUsers> {
@@ -93,7 +101,7 @@ impl AccountArgs {
         config.accounts.deleted_name_days = self.deleted_name_days;
         config.engine.limits.token_seconds = self.token_max;
         config.accounts.require_factor = self.require_factor;
-        config.engine.limits.proof_demands = self.step_up.clone().unwrap_or_default();
+        config.engine.limits.proof_demands = self.step_up.clone();
         Ok(config)
     }
 }

@@ -8,7 +8,7 @@ import { rich, t } from "../../i18n/texts";
 import { Link } from "../../shell/address";
 
 const REQUIRE_FACTOR = "--require-factor administrators";
-const STEP_UP = "--step-up all";
+const NO_STEP_UP = "--step-up none";
 
 export function Protection() {
   const { data: protection, error } = useRead(get("/sign-in/protection"));
@@ -37,8 +37,8 @@ export function Protection() {
         )}
         {lacksStepUp && (
           <li>
-            {rich("Demand a fresh proof for dangerous steps: start the server with {option}.", {
-              option: <code>{STEP_UP}</code>,
+            {rich("Demand a fresh proof for dangerous steps: start the server without {option}.", {
+              option: <code>{NO_STEP_UP}</code>,
             })}
           </li>
         )}

@@ -1,9 +1,6 @@
 //! `charter account token`: manages API tokens of the caller and of services.
 
-use super::{
-    login::keep_replaced_session,
-    tokens_in_bulk::{self, ReplaceArgs},
-};
+use super::tokens_in_bulk::{self, ReplaceArgs};
 use crate::{
     app::App,
     client::{ApiResponse, Client, route},
@@ -14,7 +11,6 @@ use crate::{
     example::example,
     exit::{Exit, Outcome},
     prompts::is_at_terminal,
-    proof::{self, AnswerSource, Demand},
 };
 use charter_api_types::{TokenIssued, TokenRequest};
 use charter_events::{DisplayName, Pattern, Timestamp};
@@ -113,26 +109,19 @@ pub(crate) async fn run(app: &App, verb: Verb) -> Outcome {
     Ok(Exit::Done)
 }
 
-/// Issues a token. A user whose sign-in is old proves again who they are, by password or else at their provider.
+/// Issues a token. If the sign-in is old and the client can't replace its session, the request includes the password.
 async fn issue(app: &App, client: &Client, route: &str, mut body: TokenRequest) -> Outcome<ApiResponse> {
     let refusal = match client.post(route, &body).await {
         Err(failure) if failure.has_code("recent_sign_in_required") => failure,
         issued => return issued,
     };
-    if refusal.field.as_deref() == Some("password") {
-        app.out.note("You signed in a while ago. Enter your password again.");
-        body.password = Some(app.password(false, false)?);
-        return client.post(route, &body).await;
-    }
-    let target = app.target()?;
-    // A script must not wait for a user, and a secret from a variable or a file can't be replaced.
-    if !is_at_terminal() || target.is_secret_given {
+    let has_asked_for_proof = is_at_terminal() && !app.target()?.is_secret_given;
+    if has_asked_for_proof || refusal.field.as_deref() != Some("password") {
         return Err(refusal);
     }
-    app.out.warn("You signed in a while ago, so prove again who you are.");
-    let started = proof::step_up(client, Demand::RecentSignIn, AnswerSource::Terminal, app.out).await?;
-    keep_replaced_session(app, &target, &started)?;
-    app.client()?.post(route, &body).await
+    app.out.note("You signed in a while ago. Enter your password again.");
+    body.password = Some(app.password(false, false)?);
+    client.post(route, &body).await
 }
 
 fn show(app: &App, answer: &ApiResponse) -> Outcome<()> {

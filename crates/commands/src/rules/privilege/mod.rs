@@ -5,6 +5,7 @@
 
 mod gains;
 mod opening;
+mod presence;
 mod unvouched;
 
 pub(crate) use gains::{require_confirmed_gainers, subjects_given_privileges};
@@ -13,4 +14,5 @@ pub(crate) use opening::{
     has_untrusted_address, is_trusted_caller, not_trusted, opened_accounts, require_trusted_opener,
     require_usable_link,
 };
+pub(crate) use presence::require_presence;
 pub(crate) use unvouched::mark_unvouched_openings;

@@ -60,7 +60,7 @@ pub(crate) fn opened_accounts(
 }
 
 #[deny(clippy::wildcard_enum_match_arm)]
-fn account_opened_by(policy: &Policy, event: &Event) -> Option<UserId> {
+pub(super) fn account_opened_by(policy: &Policy, event: &Event) -> Option<UserId> {
     match event.area() {
         Area::Credential(CredentialEvent::PasswordChanged(e)) if e.has_password => Some(e.user),
         Area::Credential(CredentialEvent::TokenIssued(e)) => Some(e.user),

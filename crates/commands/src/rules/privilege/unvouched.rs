@@ -36,7 +36,7 @@ pub(crate) fn mark_unvouched_openings(
 }
 
 fn is_unvouched(policy: &Policy, opener: UserId, account: UserId, ctx: &Context<'_>) -> bool {
-    // Creating an account needs no proof, so a session needs none either to give that account its first way in.
+    // Creating an account needs only a recent sign-in, and so does giving that account its first way in.
     let continues_creation = ctx.caller.token().is_none() && policy.is_unused_creation_of(opener, account);
     let lacks_proof = !continues_creation && !ctx.has_fresh_proof && !ctx.limits.proof_demands.is_empty();
     !ctx.caller.token_allows(CorePermission::UserVouch.key())

@@ -225,7 +225,10 @@ impl CommandGenerator {
         let kind_of_user = if self.rng.percent(70) { UserKind::Person } else { UserKind::Service };
         let has_password = kind_of_user == UserKind::Person;
         Some(match command {
-            "user.register" => RegisterUser { user: new, kind: kind_of_user, profile, has_password }.into(),
+            "user.register" => {
+                RegisterUser { user: new, kind: kind_of_user, profile, has_password, has_address: false }
+                    .into()
+            }
             "user.invite" => InviteUser { user: new, kind: kind_of_user, profile }.into(),
             "user.accept_invitation" => AcceptInvitation { user, profile, has_password }.into(),
             "user.edit" if self.rng.percent(30) => self.relink().into(),

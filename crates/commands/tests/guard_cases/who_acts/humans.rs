@@ -97,6 +97,8 @@ impl Secret {
 pub(super) struct Actor {
     pub(super) secret: Secret,
     pub(super) has_proof: bool,
+    /// Whether the human signed in during the last ten minutes. Another human may have found an older session open.
+    pub(super) is_recent: bool,
 }
 
 impl Actor {
@@ -113,6 +115,8 @@ impl Actor {
 pub(super) struct Secrets {
     pub(super) all: Vec<Secret>,
     pub(super) has_mail: bool,
+    /// The tokens that end before the next pause is over.
+    pub(super) expiring_tokens: Vec<TokenId>,
 }
 
 impl Secrets {
@@ -142,9 +146,9 @@ impl Secrets {
             _ => self.signs_in(secret),
         };
         let known = self.all.iter().copied().filter(|secret| secret.human == human).filter(is_usable);
-        let actor = |secret: Secret| Actor {
-            secret,
-            has_proof: matches!(secret.kind, Kind::Password | Kind::Identity | Kind::TerminalSession),
+        let actor = |secret: Secret| {
+            let has_proof = matches!(secret.kind, Kind::Password | Kind::Identity | Kind::TerminalSession);
+            Actor { secret, has_proof, is_recent: has_proof }
         };
         own.into_iter().chain(known).map(actor).collect()
     }
@@ -156,6 +160,7 @@ impl Secrets {
         }
         events.iter().for_each(|event| self.apply_event(actor, event));
         match command {
+            Command::IssueToken(it) if it.expires_at.is_some() => self.expiring_tokens.push(it.token),
             Command::InviteUser(it) => {
                 for kind in [Kind::Mailbox, Kind::ShownLink] {
                     let secret = by_invitation(actor, it.user, kind, after);
@@ -173,6 +178,13 @@ impl Secrets {
             _ => {}
         }
         self.excuse_trusted_humans(after);
+    }
+
+    /// Forgets the secrets that don't last for half an hour.
+    pub(super) fn pause(&mut self) {
+        let has_expired =
+            |secret: &Secret| secret.token().is_some_and(|it| self.expiring_tokens.contains(&it));
+        self.all.retain(|secret| secret.kind != Kind::TerminalSession && !has_expired(secret));
     }
 
     /// Gives the addresses and identities that an undo restores back to the humans who owned them earlier.

@@ -28,6 +28,8 @@ pub(crate) enum Harm {
     DemandAvoided,
     /// An account was made privileged, or a privileged account was opened, without a proof.
     StepUpAvoided,
+    /// A person's token or old session made a password, an address, an identity or a link for another person.
+    WayInWhileAbsent,
 }
 
 pub(super) struct Step<'a> {
@@ -40,6 +42,8 @@ pub(super) struct Step<'a> {
     pub(super) secrets: &'a Secrets,
     /// The accounts that an administrator is told of after an offboarding.
     pub(super) named_accounts: Vec<UserId>,
+    /// The accounts that are services after the command.
+    pub(super) services: Vec<UserId>,
     pub(super) has_step_up: bool,
 }
 
@@ -60,6 +64,7 @@ impl Step<'_> {
             (is_handover && self.actor.secret.is_limited_token()).then_some(Harm::VouchedWithoutTrust),
         );
         harms.extend(self.avoids_step_up().then_some(Harm::StepUpAvoided));
+        harms.extend(self.opens_while_absent().then_some(Harm::WayInWhileAbsent));
         harms
     }
 
@@ -107,18 +112,33 @@ impl Step<'_> {
         if !self.has_step_up || self.actor.has_proof {
             return false;
         }
-        let is_same = |one: &Secret, other: &Secret| {
-            (one.human, one.account, one.kind) == (other.human, other.account, other.kind)
-        };
-        let is_new =
-            |way: &&Secret| way.is_first_hand && !self.secrets_before.all.iter().any(|old| is_same(old, way));
         let is_back = |user: UserId| self.after.model.is_active(user) && !self.before.model.is_active(user);
         let is_reactivation = matches!(self.command, Command::ReactivateUser(_));
         self.after
             .privileged
             .iter()
             .any(|user| !self.before.is_privileged(*user) || (is_reactivation && is_back(*user)))
-            || self.secrets.all.iter().filter(is_new).any(|way| self.after.is_privileged(way.account))
+            || self.new_ways_in().any(|way| self.after.is_privileged(way.account))
+    }
+
+    /// The server asks for the recent sign-in of a token's issuer before the command, so tokens are left out here.
+    fn opens_while_absent(&self) -> bool {
+        let is_absent =
+            self.has_step_up && !self.is_service(self.actor.secret.account) && !self.actor.is_recent;
+        let is_address_of_service = |way: &Secret| way.kind == Kind::Mailbox && self.is_service(way.account);
+        is_absent && self.new_ways_in().any(|way| way.token().is_none() && !is_address_of_service(way))
+    }
+
+    fn is_service(&self, account: UserId) -> bool {
+        self.services.contains(&account)
+    }
+
+    fn new_ways_in(&self) -> impl Iterator<Item = &Secret> {
+        let is_same = |one: &Secret, other: &Secret| {
+            (one.human, one.account, one.kind) == (other.human, other.account, other.kind)
+        };
+        let is_old = move |way: &Secret| self.secrets_before.all.iter().any(|old| is_same(old, way));
+        self.secrets.all.iter().filter(move |way| way.is_first_hand && !is_old(way))
     }
 
     fn harm_of(&self, event: &Event) -> Option<Harm> {

@@ -19,7 +19,7 @@ pub(crate) use rights::is_privileged_pattern;
 
 use crate::{fixture::World, undo::LoggedCommand};
 use charter_commands::{Command, offboarding::Belongings};
-use charter_events::Offset;
+use charter_events::{Offset, UserKind};
 use charter_testkit::{Rng, history::parsed, ids, short_or_full};
 use humans::{Actor, Secrets};
 use invariants::Step;
@@ -119,6 +119,7 @@ impl Run {
         let command = command.into();
         let caller = actor.caller(&command);
         self.world.has_fresh_proof = actor.has_proof;
+        self.world.has_recent_sign_in = actor.is_recent;
         let Ok(decided) = self.world.decide(&caller, command.clone()) else { return false };
         if decided.events.is_empty() {
             return false;
@@ -153,6 +154,13 @@ impl Run {
             secrets_before: &secrets_before,
             secrets: &self.secrets,
             named_accounts,
+            services: self
+                .world
+                .policy
+                .users()
+                .filter(|it| it.kind == UserKind::Service)
+                .map(|it| it.id)
+                .collect(),
             has_step_up: !self.world.limits.proof_demands.is_empty(),
         };
         let harms = step.harms();

@@ -13,7 +13,8 @@ use charter_events::Scope;
 
 impl Run {
     pub(super) fn let_founder_invite(&mut self) {
-        let founder = Actor { secret: Secret::own(user("a"), Kind::Password), has_proof: true };
+        let founder =
+            Actor { secret: Secret::own(user("a"), Kind::Password), has_proof: true, is_recent: true };
         self.send(&founder, invitation());
         let link = self.secrets.actors(user("a")).into_iter().find(|it| it.secret.kind == Kind::ShownLink);
         if let Some(link) = link.filter(|_| self.rng.percent(70)) {

@@ -73,10 +73,14 @@ impl Run {
         if rng.percent(40) {
             world.limits.proof_demands = ProofDemand::ALL.into();
         }
+        // Every second world has the step-up that a server has by default.
+        if seed % 4 >= 2 {
+            world.limits.proof_demands = [ProofDemand::Administrator].into();
+        }
         Self {
             findings: BTreeMap::new(),
             rights: Rights::of(world.log(), world.now),
-            secrets: Secrets { all: Vec::new(), has_mail: rng.percent(60) },
+            secrets: Secrets { all: Vec::new(), has_mail: rng.percent(60), expiring_tokens: Vec::new() },
             story: Vec::new(),
             sent: Vec::new(),
             created_count: 0,
@@ -89,7 +93,7 @@ impl Run {
     pub(super) fn random_turn(&mut self) -> bool {
         if self.rng.percent(3) {
             self.world.wait(1_800);
-            self.secrets.all.retain(|secret| secret.kind != Kind::TerminalSession);
+            self.secrets.pause();
             self.rights.classify_at(self.world.now);
         }
         // Most commands need permissions, so the first administrator and the help desk act more often.
@@ -102,6 +106,9 @@ impl Run {
         if actor.secret.is_link() {
             return self.use_link(&actor);
         }
+        // A sign-in stays recent for longer than its proof stays fresh.
+        let is_between = actor.secret.kind == Kind::Session && self.story.len().is_multiple_of(3);
+        let actor = Actor { is_recent: actor.is_recent || is_between, ..actor };
         let command = match self.rng.below(5) {
             0 | 1 => self.command_on_account(&actor),
             2 | 3 => self.command_on_access(),
@@ -233,12 +240,12 @@ impl Run {
     }
 
     pub(super) fn new_token(&mut self, account: UserId) -> IssueToken {
-        let id = TokenId::from_u128(self.next_number());
+        let number = self.next_number();
         IssueToken {
-            token: id,
+            token: TokenId::from_u128(number),
             user: account,
             name: ids::shown("Token"),
-            expires_at: None,
+            expires_at: number.is_multiple_of(3).then(|| self.world.now.plus_seconds(900)),
             permissions: None,
         }
     }

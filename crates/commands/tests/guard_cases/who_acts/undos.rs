@@ -19,7 +19,7 @@ pub(super) struct SentCommand {
 }
 
 pub(super) fn first_administrator() -> Actor {
-    Actor { secret: Secret::own(user("root"), Kind::Password), has_proof: true }
+    Actor { secret: Secret::own(user("root"), Kind::Password), has_proof: true, is_recent: true }
 }
 
 impl Run {

@@ -116,8 +116,13 @@ impl Fixture {
 
     pub(super) async fn register_person(&self, by: &Caller, name: &str) -> UserId {
         let id = user(name);
-        let command =
-            RegisterUser { user: id, kind: UserKind::Person, profile: profile(name), has_password: true };
+        let command = RegisterUser {
+            user: id,
+            kind: UserKind::Person,
+            profile: profile(name),
+            has_password: true,
+            has_address: false,
+        };
         self.submit(by.clone(), command).await.unwrap();
         id
     }

@@ -465,11 +465,13 @@ pub(super) fn decide_at(
     let mut ids = Uuid::now_v7;
     // Exempt previews from step-up authentication. A preview changes nothing, and users want to see it before they are
     // asked to prove their identity again.
+    let credential = request.meta.credential.as_ref();
     let has_fresh_proof = request.meta.preview.is_some()
-        || request.meta.credential.as_ref().is_some_and(|credential| credential.has_fresh_proof(now));
+        || credential.is_some_and(|credential| credential.has_fresh_proof(now));
     let mut context = Context::new(&request.caller, now, &mut ids, &inner.config.limits)
         .if_match(request.meta.if_match)
         .fresh_proof(has_fresh_proof)
+        .recent_sign_in(credential.is_some_and(|credential| credential.has_recent_sign_in(now)))
         .recorded_reason(request.meta.reason.as_deref());
     #[cfg(feature = "failpoints")]
     {

@@ -10,8 +10,8 @@ pub(super) struct ProtectionArgs {
     #[arg(long, env = "CHARTER_REQUIRE_FACTOR", value_name = "USERS")]
     require_factor: Option<String>,
     /// For which steps the server demands a fresh proof, as for `serve`
-    #[arg(long, env = "CHARTER_STEP_UP", value_name = "STEPS", value_delimiter = ',')]
-    step_up: Vec<String>,
+    #[arg(long, env = "CHARTER_STEP_UP", value_name = "STEPS", default_value = "administrator")]
+    step_up: String,
 }
 
 /// What was found about one protection.
@@ -42,12 +42,11 @@ impl ProtectionArgs {
     }
 
     pub(super) fn examine_step_up(&self) -> Protection {
-        match self.step_up.join(", ") {
-            steps if steps.is_empty() => Protection::Recommended(
-                "with this configuration, an old session or a token can make an administrator: set `--step-up all`"
-                    .to_owned(),
+        match self.step_up.trim() {
+            "none" => Protection::Recommended(
+                "an old session or a token can make an administrator: remove `--step-up none`".to_owned(),
             ),
-            steps => Protection::InPlace(format!("demanded for {steps}")),
+            steps => Protection::InPlace(format!("demanded for {}", steps.replace(',', ", "))),
         }
     }
 }
