@@ -181,6 +181,7 @@ commands! {
     "credential.change_password" credentials::ChangePassword;
     "credential.issue_token" credentials::IssueToken;
     "credential.renew_token" credentials::RenewToken;
+    "credential.keep_token" credentials::KeepToken;
     "credential.revoke_token" credentials::RevokeToken;
     "credential.end_session" credentials::EndSession;
     "credential.end_sessions" credentials::EndSessions;

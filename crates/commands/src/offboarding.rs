@@ -10,7 +10,7 @@
 //! every refusal of a subcommand.
 
 use crate::{
-    Allowance, ChangePassword, Code, Command, CommandEvents, Context, EndSessions, Guard, Refusal,
+    Allowance, ChangePassword, Code, Command, CommandEvents, Context, EndSessions, Guard, KeepToken, Refusal,
     RemoveMember, RevokeGrant, RevokeToken, ScheduleDeletion, SuspendUser, TransferObject,
     WithdrawEligibility, WithdrawInvitation,
     authorize::require_global,
@@ -138,6 +138,7 @@ impl Decide for OffboardUser {
         if ctx.is_guard_enabled(Guard::OffboardingEndsWaysIn) {
             self.end_ways_in(&mut staged, ctx)?;
         }
+        self.keep_issued_tokens(&mut staged, ctx)?;
         self.record_leaving(&mut staged, ctx)?;
         Ok(CommandEvents::new(staged.events))
     }
@@ -172,6 +173,17 @@ impl OffboardUser {
                 ..refusal
             }),
         }
+    }
+
+    /// A token that the caller may not keep holds nothing up. It ends 30 days later.
+    fn keep_issued_tokens(&self, staged: &mut StagedPolicy, ctx: &mut Context<'_>) -> Result<(), Refusal> {
+        if !self.keeps_issued_tokens {
+            return Ok(());
+        }
+        for token in Belongings::of(staged.policy(), self.user, ctx.now).issued_tokens {
+            staged.decide_next_unless_refused(&KeepToken { token }.into(), u64::MAX, ctx)?;
+        }
+        Ok(())
     }
 
     /// Ends the sessions twice in a row, which is how the log shows that a user has left (`Policy::has_left`). The

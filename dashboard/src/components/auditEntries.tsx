@@ -32,6 +32,7 @@ const SENTENCES: Partial<Record<string, Text>> = {
   "credential.sessions_ended": "{actor} ended all sessions of {user}",
   "credential.token_issued": "{actor} issued a token for {user}",
   "credential.token_renewed": "{actor} renewed a token of {user}",
+  "credential.token_kept": "{actor} kept a token of {user} that an inactive user had issued",
   "credential.token_revoked": "{actor} revoked a token of {user}",
   "escalation.activated": "{user} took the role {role} on {scope} for a time",
   "escalation.alarm_raised": "{user} used break-glass for {role} on {scope}",

@@ -210,4 +210,6 @@ pub struct TokenView<'a> {
     pub made_by: Option<UserId>,
     /// The event by which the token got its current secret; `None` if that is its first.
     pub renewed_at: Option<Offset>,
+    /// Whether the token stays valid although its issuer is inactive.
+    pub is_kept: bool,
 }

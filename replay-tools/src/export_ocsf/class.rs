@@ -217,6 +217,7 @@ fn credentials(before: &Policy, actor: &Actor, event: CredentialEvent<'_>) -> Cl
             owned(CREATE, entity("API token", e.token, Some(e.name.as_str())), user(before, e.user))
         }
         CredentialEvent::TokenRenewed(e) => known_token(before, UPDATE, e.token),
+        CredentialEvent::TokenKept(e) => known_token(before, UPDATE, e.token),
         CredentialEvent::TokenRevoked(e) => known_token(before, DELETE, e.token),
         CredentialEvent::SessionEnded(e) => {
             owned(DELETE, entity("session", e.session, None), user(before, e.user))

@@ -226,6 +226,11 @@ pub struct ScheduleDeletionRequest {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<String>, format = DateTime)]
     pub erase_at: Option<Timestamp>,
+    /// Whether the API tokens that the user issued for services stay valid, or are revoked. If the user issued any
+    /// and this is absent, the user is only suspended, and the response is 409 `in_use`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub keep_issued_tokens: Option<bool>,
 }
 
 /// An identity at an identity provider. Both members are compared byte by byte.

@@ -1,7 +1,7 @@
 //! A refusal never keeps a leaver. SCIM, the offboarding and the suspension that imports use try their whole request
 //! first. If that is refused, they make its suspension and its removals from groups here, as far as the caller may.
 
-use crate::{problem::Problem, request_context::AuthenticatedRequest};
+use crate::{codes, problem::Problem, request_context::AuthenticatedRequest};
 use charter_commands::{Code, LockOut};
 use charter_control::{CommandError, Precondition, Request, RequestMeta};
 use charter_events::{Hash, UserId};
@@ -25,7 +25,9 @@ pub async fn after_refusal(
     body: Hash,
 ) -> LockedOut {
     let only = |problem| LockedOut { problem, remaining_leavers: Vec::new() };
-    if request.preview.is_some() || !refusal.status().is_client_error() {
+    // An older server can read a suspension, even if it can't read the rest of the request.
+    let is_refusal = refusal.status().is_client_error() || refusal.error_code() == codes::UPGRADE_IN_PROGRESS;
+    if request.preview.is_some() || !is_refusal {
         return only(refusal);
     }
     let Ok(meta) = request.begin_command(body).await else { return only(refusal) };

@@ -3,8 +3,8 @@
 use crate::{
     access::{ceilings, groups, home_removal, homes, map, object_access, roles, sharing},
     accounts::{
-        factors, handover, invitation_draft, invitations, me, offboarding, running_sessions, sign_ins,
-        tokens, users,
+        deletion, factors, handover, invitation_draft, invitations, me, offboarding, running_sessions,
+        sign_ins, tokens, users,
     },
     applications::{catalog_file, demo, integrations, permissions},
     first_application::{connection, draft},
@@ -70,7 +70,7 @@ static ROUTES: &[Route] = routes! {
     write  POST   "/api/v1/users/{id}/reactivate", Key(CorePermission::UserSuspend), [],
            users::reactivate + ForIntegrations + Names("user");
     write  POST   "/api/v1/users/{id}/schedule-deletion", Key(CorePermission::UserDelete), [],
-           users::schedule_deletion + ForIntegrations + Names("user");
+           deletion::schedule_deletion + ForIntegrations + Names("user");
     write  POST   "/api/v1/users/{id}/restore", Key(CorePermission::UserDelete), [],
            users::restore + ForIntegrations + Names("user");
     write  POST   "/api/v1/users/{id}/credential-reset", Key(CorePermission::UserEdit), [],

@@ -186,6 +186,11 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Tokens end within 14 days: see `charter account token ls --everyone`"
+      - alert: CharterTokensOfInactiveIssuers
+        expr: max by (cluster, namespace, job) (charter_tokens_of_inactive_issuers) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "Tokens end because their issuer is inactive: see `charter audit findings leavers`"
       - alert: CharterModuleRestarts
         expr: increase(charter_module_starts_total[15m]) > 3
         labels: {severity: warning}

@@ -52,14 +52,15 @@ pub(super) fn never_undoable(event: &Event, command_changes_access: bool) -> Opt
         Area::User(UserEvent::Erased(_)) => CommandStays(NotUndoableReason::Erased),
         // An offboarding also ends credentials, and so did a grant before release 0.4.0. The credentials are not
         // restored, but the rest of the command can be undone.
-        Area::Credential(CredentialEvent::PasswordChanged(_) | CredentialEvent::TokenRevoked(_))
-            if command_changes_access =>
-        {
-            EventStays(NotUndoableReason::Secret)
-        }
+        Area::Credential(
+            CredentialEvent::PasswordChanged(_)
+            | CredentialEvent::TokenKept(_)
+            | CredentialEvent::TokenRevoked(_),
+        ) if command_changes_access => EventStays(NotUndoableReason::Secret),
         Area::Credential(
             CredentialEvent::PasswordChanged(_)
             | CredentialEvent::TokenRenewed(_)
+            | CredentialEvent::TokenKept(_)
             | CredentialEvent::TokenRevoked(_),
         ) => CommandStays(NotUndoableReason::Secret),
         Area::Credential(CredentialEvent::SessionEnded(_) | CredentialEvent::SessionsEnded(_)) => {

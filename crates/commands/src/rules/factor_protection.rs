@@ -51,6 +51,7 @@ fn opened_account(policy: &Policy, event: &Event) -> Option<UserId> {
         | Area::Credential(
             CredentialEvent::PasswordChanged(_)
             | CredentialEvent::TokenRenewed(_)
+            | CredentialEvent::TokenKept(_)
             | CredentialEvent::TokenRevoked(_)
             | CredentialEvent::SessionEnded(_)
             | CredentialEvent::SessionsEnded(_),

@@ -82,6 +82,7 @@ fn may_remove_administrator(policy: &Policy, event: &Event) -> bool {
         | Area::Credential(
             CredentialEvent::TokenIssued(_)
             | CredentialEvent::TokenRenewed(_)
+            | CredentialEvent::TokenKept(_)
             | CredentialEvent::TokenRevoked(_)
             | CredentialEvent::SessionEnded(_)
             | CredentialEvent::SessionsEnded(_),

@@ -5,7 +5,7 @@
 use crate::{
     backup,
     control::{ControlPlane, ControlState, LeaderWork},
-    erasures,
+    erasures, inactive_issuers,
 };
 use charter_commands::{Command, EraseUser, ExpireEscalations, ExpireGrants, UpsertCoreCatalog};
 use charter_engine::{CommandError, Request};
@@ -77,7 +77,12 @@ impl ControlPlane {
         // A server whose erasures wait looks in each round, because the clock may be confirmed at another one.
         if delete_old_rows || self.erasures_wait_since().is_some() {
             match erasures::erasable_until(self, is_leader).await {
-                Ok(until) if is_leader => self.erase_users(until).await,
+                Ok(until) if is_leader => {
+                    if let Err(error) = inactive_issuers::round(self, until).await {
+                        tracing::warn!(error = %causes(&error), "the tokens of inactive issuers can't be ended now");
+                    }
+                    self.erase_users(until).await;
+                }
                 Ok(_) => {}
                 Err(error) => {
                     tracing::warn!(error = %causes(&error), "erasures have to wait for the database")

@@ -49,6 +49,15 @@ payload! {
 }
 
 payload! {
+    /// An API token stays valid, although the user who issued it is inactive. Otherwise it would be revoked after 30
+    /// days.
+    CredentialTokenKept {
+        /// The token.
+        token: TokenId,
+    }
+}
+
+payload! {
     /// An API token was revoked.
     CredentialTokenRevoked {
         /// The token.

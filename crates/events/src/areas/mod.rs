@@ -106,6 +106,7 @@ areas! {
             PasswordChanged = "credential.password_changed" v 1 CredentialPasswordChanged;
             TokenIssued = "credential.token_issued" v 1 CredentialTokenIssued;
             TokenRenewed = "credential.token_renewed" v 1 CredentialTokenRenewed;
+            TokenKept = "credential.token_kept" v 1 CredentialTokenKept;
             TokenRevoked = "credential.token_revoked" v 1 CredentialTokenRevoked;
             SessionEnded = "credential.session_ended" v 1 CredentialSessionEnded;
             SessionsEnded = "credential.sessions_ended" v 1 CredentialSessionsEnded;

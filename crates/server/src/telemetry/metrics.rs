@@ -125,6 +125,7 @@ const METRICS: &[(&str, Kind, &str)] = &[
     ("charter_stream_missing_events", Gauge, "Events before the last one on the stream that it has lost"),
     ("charter_tables_leads", Gauge, "1 if this server updates the projections"),
     ("charter_tokens_ending", Gauge, "Long-lived tokens that end within 14 days"),
+    ("charter_tokens_of_inactive_issuers", Gauge, "Tokens that will end because their issuer is inactive"),
     ("charter_trace_spans_total", Counter, "Spans of traces by outcome: sent, failed or dropped"),
     ("charter_writer_batch_commands", Commands, "Commands in one transaction"),
     ("charter_writer_queue_depth", Gauge, "Commands that are waiting"),
@@ -137,7 +138,7 @@ const METRICS: &[(&str, Kind, &str)] = &[
 ];
 
 /// The gauges that are measured only after a while, or only on one server. They are NaN until then.
-const UNKNOWN_AT_START: [&str; 12] = [
+const UNKNOWN_AT_START: [&str; 13] = [
     "charter_clock_fault",
     "charter_decision_log_bytes",
     "charter_erasures_overdue",
@@ -148,6 +149,7 @@ const UNKNOWN_AT_START: [&str; 12] = [
     "charter_store_bytes",
     "charter_store_unavailable_seconds",
     "charter_tokens_ending",
+    "charter_tokens_of_inactive_issuers",
     "charter_clock_skew_seconds",
     "charter_clock_behind_log_seconds",
 ];

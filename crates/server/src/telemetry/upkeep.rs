@@ -19,6 +19,7 @@ impl PeriodicWork for UpkeepGauges {
 
     async fn round(&mut self) {
         metrics::gauge!("charter_tokens_ending").set(self.tokens_ending() as f64);
+        metrics::gauge!("charter_tokens_of_inactive_issuers").set(self.tokens_of_inactive_issuers() as f64);
         let store_bytes = self.store_bytes().await.map_or(f64::NAN, |bytes| bytes as f64);
         metrics::gauge!("charter_store_bytes").set(store_bytes);
 
@@ -34,6 +35,12 @@ impl PeriodicWork for UpkeepGauges {
 }
 
 impl UpkeepGauges {
+    /// A token that was expressly kept does not end, so it does not count.
+    fn tokens_of_inactive_issuers(&self) -> usize {
+        let policy = self.control.policy();
+        policy.tokens_of_inactive_issuers(self.control.now()).filter(|(_, token)| !token.is_kept).count()
+    }
+
     /// A token that was issued for less than the time of the warning is meant to end soon, so it does not count.
     fn tokens_ending(&self) -> usize {
         let policy = self.control.policy();

@@ -98,6 +98,7 @@ mod reports;
 mod roles;
 mod route_fixture;
 mod running_sessions;
+mod safe_defaults;
 mod scim;
 mod search;
 mod secret_kinds;

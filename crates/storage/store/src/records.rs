@@ -33,11 +33,13 @@ pub enum RecordKind {
     KeptNames,
     /// A user whom an event has erased that a restore has left out. Their names must not be stated again.
     KnownErasure,
+    /// An inactive user whose tokens for services are still valid. The record is as old as that is known.
+    InactiveIssuer,
 }
 
 impl RecordKind {
     /// All kinds.
-    pub const ALL: [Self; 12] = [
+    pub const ALL: [Self; 13] = [
         Self::Factor,
         Self::Challenge,
         Self::Spent,
@@ -50,6 +52,7 @@ impl RecordKind {
         Self::LostTime,
         Self::KeptNames,
         Self::KnownErasure,
+        Self::InactiveIssuer,
     ];
 
     /// The text that stores save.
@@ -67,6 +70,7 @@ impl RecordKind {
             Self::LostTime => "lost_time",
             Self::KeptNames => "kept_names",
             Self::KnownErasure => "known_erasure",
+            Self::InactiveIssuer => "inactive_issuer",
         }
     }
 

@@ -7,13 +7,14 @@ import { Change } from "../../changes/Change";
 import { Field } from "../../components/form";
 import { Option } from "../../components/layout";
 import { objectName, objectPage, userName } from "../../components/names";
-import { fromLocalInput, fullTime } from "../../i18n/format";
+import { fullTime } from "../../i18n/format";
 import { rich, t } from "../../i18n/texts";
 import { Link, useMoment } from "../../shell/address";
 import { useCaller } from "../../shell/caller";
 import { FactorsOf } from "../factors/Factors";
 import { NewPassword } from "../sign-in/Entry";
 import { AccountsToAccept } from "./AcceptAccounts";
+import { DeleteUser } from "./DeleteUser";
 import { Keepers } from "./Keepers";
 import { statusName } from "./UserList";
 import { linkToPassOn } from "./links";
@@ -217,22 +218,7 @@ export function UserSettings({ user }: { user: User }) {
               request={() => post("/users/{id}/restore", { path })}
             />
           ) : (
-            <Change
-              label={t("Delete")}
-              title={t("Delete {name}", { name })}
-              done={t("The deletion is scheduled.")}
-              fields={
-                <Field
-                  name="erase_at"
-                  type="datetime-local"
-                  label={t("Erase on")}
-                  hint={t("By default in 30 days. Until then the account can be restored.")}
-                />
-              }
-              request={({ erase_at }) =>
-                post("/users/{id}/schedule-deletion", { path, body: { erase_at: fromLocalInput(erase_at) } })
-              }
-            />
+            <DeleteUser user={user} />
           )}
         </Option>
       )}

@@ -4,7 +4,7 @@ use super::{Fold, FoldResult};
 use crate::state::credentials::TokenFacts;
 use charter_events::{
     CredentialPasswordChanged, CredentialSessionEnded, CredentialSessionsEnded, CredentialTokenIssued,
-    CredentialTokenRenewed, CredentialTokenRevoked,
+    CredentialTokenKept, CredentialTokenRenewed, CredentialTokenRevoked,
 };
 
 impl Fold<'_> {
@@ -31,6 +31,7 @@ impl Fold<'_> {
             issued_at: self.meta.recorded_at,
             made_by,
             renewed_at: None,
+            is_kept: false,
         };
         credentials.insert_token(e.token, facts);
         Ok(())
@@ -39,6 +40,13 @@ impl Fold<'_> {
     pub(super) fn token_renewed(&mut self, e: &CredentialTokenRenewed) -> FoldResult {
         let renewed_at = self.meta.offset;
         if !self.policy.credentials.renew_token(e.token, renewed_at) {
+            return Err(self.missing("token", &e.token));
+        }
+        Ok(())
+    }
+
+    pub(super) fn token_kept(&mut self, e: &CredentialTokenKept) -> FoldResult {
+        if !self.policy.credentials.keep_token(e.token) {
             return Err(self.missing("token", &e.token));
         }
         Ok(())

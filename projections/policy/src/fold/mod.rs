@@ -115,6 +115,7 @@ impl Fold<'_> {
             Area::Credential(CredentialEvent::PasswordChanged(e)) => self.password_changed(e),
             Area::Credential(CredentialEvent::TokenIssued(e)) => self.token_issued(e),
             Area::Credential(CredentialEvent::TokenRenewed(e)) => self.token_renewed(e),
+            Area::Credential(CredentialEvent::TokenKept(e)) => self.token_kept(e),
             Area::Credential(CredentialEvent::TokenRevoked(e)) => self.token_revoked(e),
             Area::Credential(CredentialEvent::SessionEnded(e)) => self.session_ended(e),
             Area::Credential(CredentialEvent::SessionsEnded(e)) => self.sessions_ended(e),

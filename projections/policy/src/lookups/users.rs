@@ -10,7 +10,7 @@ use crate::{
     state::users::Creator,
     work,
 };
-use charter_events::{GroupId, NameTag, Offset, SessionId, TokenId, UserId};
+use charter_events::{GroupId, NameTag, Offset, SessionId, Timestamp, TokenId, UserId};
 
 impl Policy {
     /// Returns a user that was ever known. An erased user stays known, without a profile.
@@ -173,6 +173,20 @@ impl Policy {
             issued_at: facts.issued_at,
             made_by: facts.made_by.map(|ix| self.user_id(ix)),
             renewed_at: facts.renewed_at,
+            is_kept: facts.is_kept,
+        })
+    }
+
+    /// Returns the unexpired tokens whose issuer is no longer active, each with its issuer. This reads every user.
+    #[doc(hidden)]
+    pub fn tokens_of_inactive_issuers(
+        &self,
+        now: Timestamp,
+    ) -> impl Iterator<Item = (UserId, TokenView<'_>)> {
+        let tokens = self.users().flat_map(|user| self.tokens_of(user.id));
+        tokens.filter(move |token| token.expires_at.is_none_or(|end| now < end)).filter_map(|token| {
+            let issuer = self.user(token.made_by?).filter(|issuer| !issuer.is_active())?;
+            Some((issuer.id, token))
         })
     }
 

@@ -68,6 +68,7 @@ impl Head {
                 issued_at: token.issued_at,
                 made_by: token.made_by,
                 renewed_at: token.renewed_at,
+                is_kept: token.is_kept,
             };
             policy.credentials.insert_token(TokenId::new(Uuid::from_u128(token.id)), facts);
         }

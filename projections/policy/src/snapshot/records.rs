@@ -205,4 +205,5 @@ pub(super) struct TokenRecord {
     pub(super) issued_at: Timestamp,
     pub(super) made_by: Option<UserIx>,
     pub(super) renewed_at: Option<Offset>,
+    pub(super) is_kept: bool,
 }

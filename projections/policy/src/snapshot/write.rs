@@ -189,6 +189,7 @@ fn tokens(policy: &Policy) -> Vec<TokenRecord> {
             issued_at: facts.issued_at,
             made_by: facts.made_by,
             renewed_at: facts.renewed_at,
+            is_kept: facts.is_kept,
         })
         .collect()
 }

@@ -17,6 +17,7 @@ pub(crate) struct TokenFacts {
     pub(crate) made_by: Option<UserIx>,
     /// The event by which the token got its current secret, if that is not its first.
     pub(crate) renewed_at: Option<Offset>,
+    pub(crate) is_kept: bool,
 }
 
 #[derive(Debug, Clone, Default)]
@@ -38,6 +39,13 @@ impl Credentials {
     pub(crate) fn renew_token(&mut self, id: TokenId, renewed_at: Offset) -> bool {
         let Some(facts) = self.tokens.get_mut(&id) else { return false };
         Arc::make_mut(facts).renewed_at = Some(renewed_at);
+        true
+    }
+
+    /// Records that a token outlasts its issuer's account. Returns `false` if there is no such token.
+    pub(crate) fn keep_token(&mut self, id: TokenId) -> bool {
+        let Some(facts) = self.tokens.get_mut(&id) else { return false };
+        Arc::make_mut(facts).is_kept = true;
         true
     }
 

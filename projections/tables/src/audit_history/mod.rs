@@ -164,7 +164,8 @@ fn credential_entry<'a>(entry: Entry<'a>, event: CredentialEvent<'_>) -> Result<
     Ok(match event {
         CredentialEvent::PasswordChanged(e) => entry.password_changed(e)?,
         CredentialEvent::TokenIssued(e) => entry.token_issued(e),
-        CredentialEvent::TokenRenewed(e) => entry.token_renewed(e.token)?,
+        CredentialEvent::TokenRenewed(e) => entry.token_changed(e.token)?,
+        CredentialEvent::TokenKept(e) => entry.token_changed(e.token)?,
         CredentialEvent::TokenRevoked(e) => entry.token_revoked(e)?,
         CredentialEvent::SessionEnded(e) => entry
             .user(e.user)

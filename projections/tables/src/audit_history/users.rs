@@ -72,7 +72,7 @@ impl<'a> Entry<'a> {
         }
     }
 
-    pub(super) fn token_renewed(self, token: TokenId) -> Result<Self, ApplyError> {
+    pub(super) fn token_changed(self, token: TokenId) -> Result<Self, ApplyError> {
         let view = self.before.token(token).ok_or_else(|| missing("token", token))?;
         Ok(self.user(view.user).new_value("token", token.to_string()).name("token", view.name.as_str()))
     }

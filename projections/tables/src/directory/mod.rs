@@ -87,6 +87,7 @@ impl Projection for Directory {
             | Area::Credential(
                 CredentialEvent::TokenIssued(_)
                 | CredentialEvent::TokenRenewed(_)
+                | CredentialEvent::TokenKept(_)
                 | CredentialEvent::TokenRevoked(_)
                 | CredentialEvent::SessionEnded(_)
                 | CredentialEvent::SessionsEnded(_),

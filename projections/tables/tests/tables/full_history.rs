@@ -149,6 +149,7 @@ fn add_deletions(history: History) -> History {
         .event(GroupDeleted { group: ids::group("crew") })
         .event(RoleDeleted { role: ids::role("runner") })
         .event(CredentialTokenRenewed { token: ids::token("ci") })
+        .event(CredentialTokenKept { token: ids::token("ci") })
         .event(CredentialTokenRevoked { token: ids::token("ci") })
         .event(UserDeletionScheduled { user: tom, erase_at: at("2026-03-11T00:00:00Z") })
         .event(UserDeletionCancelled { user: tom })

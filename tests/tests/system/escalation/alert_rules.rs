@@ -94,6 +94,7 @@ fn each_alert_of_servers_fires_on_its_fault_and_none_without() {
         ("CharterClockFault", "charter_clock_fault", "0x70", "1x70"),
         ("CharterErasuresOverdue", "charter_erasures_overdue", "0x60 1x10", "1x70"),
         ("CharterProjectionStopped", "charter_projection_stopped", "0x70", "1x70"),
+        ("CharterTokensOfInactiveIssuers", "charter_tokens_of_inactive_issuers", "0x70", "1x70"),
         ("CharterProjectionDiffers", "charter_projection_differences_total", "1x70", "_x60 1x10"),
         ("CharterPublishingLags", "charter_publish_lag_seconds", "1x70", "0+60x70"),
         ("CharterStreamForked", "charter_stream_forked", "0x70", "1x70"),

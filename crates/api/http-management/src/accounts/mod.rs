@@ -1,6 +1,7 @@
 //! Users with their invitations, tokens, factors, sessions and sign-ins, and the access of users who join or leave.
 
 mod copied_access;
+pub(crate) mod deletion;
 pub(crate) mod factors;
 pub(crate) mod handover;
 pub(crate) mod invitation_draft;

@@ -6,15 +6,12 @@ use crate::{
     views::{self, UserNames},
 };
 use charter_api_types as dto;
-use charter_commands::{
-    CancelDeletion, Command, ConfirmIdentity, LockOut, ReactivateUser, ScheduleDeletion, SuspendUser,
-};
+use charter_commands::{CancelDeletion, Command, ConfirmIdentity, LockOut, ReactivateUser, SuspendUser};
 use charter_control::{IssuedResetLink, NewUser, ProfilePatch, SecretText};
-use charter_events::{CorePermission, Hash, Offset, Profile, Scope, Timestamp, UserId, UserKind};
+use charter_events::{CorePermission, Hash, Offset, Profile, Scope, UserId, UserKind};
 use charter_http::views::lists::search::{self, ADMINISTRATOR, GROUP, KIND, STATUS};
 use charter_http_core::{
     body::{Body, NoBody, Patch},
-    config::DELETION_GRACE_MICROSECONDS,
     describe, lock_out,
     parameter::Parameter,
     problem::Problem,
@@ -198,47 +195,6 @@ pub(crate) async fn reactivate(request: AuthenticatedRequest, body: NoBody) -> A
     let user = path_user(&request, CorePermission::UserSuspend)?;
     require_may_bring_back(&request, user).await?;
     submit_change(&request, user, ReactivateUser { user }, body.hash).await
-}
-
-/// Suspends an account and schedules its deletion.
-///
-/// Until the account is erased, it can be restored.
-///
-/// If the installation keeps the names of deleted users, an erasure within the usual 30 days keeps none. For an account
-/// that is already deleted, a permanent administrator's request with `erase_at` erases the kept names.
-#[describe(operation_id = "schedule_user_deletion", tag = "users",
-    params(("id" = String, Path, description = "The user's id, username or external id")),
-    request_body = dto::ScheduleDeletionRequest,
-    responses((status = 200, description = "The changed user", body = dto::User)))]
-pub(crate) async fn schedule_deletion(
-    request: AuthenticatedRequest,
-    body: Body<dto::ScheduleDeletionRequest>,
-) -> ApiResult<dto::User> {
-    let user = path_user(&request, CorePermission::UserDelete)?;
-    if body.value.erase_at.is_some_and(|erase_at| erases_kept_names(&request, user, erase_at)) {
-        let control = &request.app.control;
-        let meta = request.begin_command(body.hash).await?;
-        let receipt = control.acknowledge_unchanged(request.caller.clone(), meta).await?;
-        if request.preview.is_none() {
-            control.accounts().erase_kept_names(user).await?;
-            tracing::info!(%user, by = %request.user, "the kept names of a deleted user were erased");
-        }
-        return respond_with_user(&request, receipt.last, user).await;
-    }
-    let erase_at =
-        body.value.erase_at.unwrap_or_else(|| request.now.saturating_add_micros(DELETION_GRACE_MICROSECONDS));
-    submit_change(&request, user, ScheduleDeletion { user, erase_at }, body.hash).await
-}
-
-/// A request that repeats the scheduled time is a retry, and erases nothing.
-fn erases_kept_names(request: &AuthenticatedRequest, user: UserId, erase_at: Timestamp) -> bool {
-    let is_deleted = request.policy.user(user).is_some_and(|account| {
-        account.status == UserStatus::Erased || account.erase_at.is_some_and(|time| time != erase_at)
-    });
-    is_deleted
-        && request.app.control.accounts().keeps_names()
-        && request.integration().is_none()
-        && request.policy.permanent_administrators(request.now).contains(&request.user)
 }
 
 /// Cancels a scheduled deletion.

@@ -41,6 +41,7 @@ const CONSEQUENCES: &[&str] = &[
     "escalation.expired",
     "credential.sessions_ended",
     "credential.session_ended",
+    "credential.token_kept",
     "credential.token_revoked",
     "access_request.lapsed",
     "grant.ended",

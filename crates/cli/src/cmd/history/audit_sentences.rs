@@ -245,6 +245,9 @@ impl<'a> Words<'a> {
             "credential.password_changed" => self.about_password(),
             "credential.token_issued" => format!("{who} issued a token for {subject}"),
             "credential.token_renewed" => format!("{who} renewed a token of {subject}"),
+            "credential.token_kept" => {
+                format!("{who} kept a token of {subject} that an inactive user had issued")
+            }
             "credential.token_revoked" => format!("{who} revoked a token of {subject}"),
             "credential.session_ended" => format!("{who} ended a session of {subject}"),
             "credential.sessions_ended" if self.value("offboarded").is_some() => {

@@ -7,6 +7,7 @@ mod break_glass;
 pub(crate) mod catalog;
 mod catalog_types;
 pub(crate) mod ceiling;
+mod deletion;
 pub(crate) mod deploy;
 pub(crate) mod eligibility;
 pub(crate) mod escalate;

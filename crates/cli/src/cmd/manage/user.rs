@@ -2,6 +2,7 @@
 
 use super::{
     acceptance::{Accept, accept},
+    deletion::{Rm, delete},
     handover::{HandOver, hand_over},
     identity,
     invitation::{Invite, invite, reset_link},
@@ -13,16 +14,15 @@ use crate::{
     client::{Client, route},
     cmd::shared::{
         args::{AsOfArgs, ConfirmArgs},
-        names::{parse_username, user_name, without_user_prefix},
-        table_layouts::{OBJECT_REF, USER},
-        times::parse_start,
+        names::{parse_username, user_name},
+        table_layouts::USER,
     },
     example::example,
     exit::{Exit, Failure, Outcome},
-    output::{Format, text_of},
+    output::Format,
 };
-use charter_api_types::{CredentialResetRequest, ScheduleDeletionRequest, UserCreate, UserPatch};
-use charter_events::{DisplayName, ExternalId, Slug, Timestamp, UserKind, suggested_command};
+use charter_api_types::{CredentialResetRequest, UserCreate, UserPatch};
+use charter_events::{DisplayName, ExternalId, Slug, UserKind, suggested_command};
 use reqwest::Method;
 
 /// Person or service.
@@ -110,16 +110,7 @@ pub(crate) enum Verb {
     #[command(after_help = example(&["charter user offboard kofi --successor chiara --yes"]))]
     Offboard(Offboard),
     /// Suspend a user, and delete the account later. `restore` cancels this
-    Rm {
-        /// Username, external id or id
-        user: String,
-        /// When to delete the account, such as `30d` or `2030-12-31` [default: after 30 days]. For a deleted user,
-        /// it erases the names that the installation keeps
-        #[arg(long, value_parser = parse_start, value_name = "TIME")]
-        at: Option<Timestamp>,
-        #[command(flatten)]
-        confirm: ConfirmArgs,
-    },
+    Rm(Rm),
     /// Cancel the deletion of a user
     Restore {
         /// Username, external id or id
@@ -210,27 +201,7 @@ pub(crate) async fn run(app: &App, verb: Verb) -> Outcome {
         Verb::Identity { verb } => identity::run(app, &client, verb).await?,
         Verb::ResetLink { user: Some(user), .. } => reset_link(app, &client, &user).await?,
         Verb::ResetLink { confirm, .. } => return reset_links_in_bulk::run(app, &client, confirm).await,
-        Verb::Rm { user, at, confirm } => {
-            app.confirm(confirm.yes, &format!("suspend {user} and delete the account later"), &user)?;
-            let path = route(&["users", &user_name(&client, &user).await?, "schedule-deletion"])?;
-            let response = match client.post(&path, &ScheduleDeletionRequest { erase_at: at }).await {
-                Err(failure) if failure.code.as_deref() == Some("owns_objects") => {
-                    return Err(with_owned_objects(&client, &user, failure).await);
-                }
-                response => response?,
-            };
-            if response.body.get("status").is_some_and(|status| status == "erased") {
-                app.report(&format!("The kept names of {user} are erased."), &USER, &response.body)?;
-                return Ok(Exit::Done);
-            }
-            let time = response.body.get("erase_at").filter(|time| !time.is_null()).map(text_of);
-            let when = time.map_or_else(|| "later".to_owned(), |time| format!("after {time}"));
-            let text = format!(
-                "{user} is suspended, and will be deleted {when}. `{command}` cancels this.",
-                command = suggested_command!("charter user restore {}", user)
-            );
-            app.report(&text, &USER, &response.body)?;
-        }
+        Verb::Rm(args) => delete(app, &client, args).await?,
     }
     Ok(Exit::Done)
 }
@@ -299,25 +270,4 @@ async fn post_action(app: &App, client: &Client, user: &str, action: &str, done:
     let user = user_name(client, user).await?;
     let response = client.send(Method::POST, &route(&["users", &user, action])?).await?;
     app.report_change("User", done, &USER, &response.body)
-}
-
-/// Adds to a refused deletion which objects the user owns.
-async fn with_owned_objects(client: &Client, user: &str, failure: Failure) -> Failure {
-    const LISTED_MAX: usize = 10;
-    let failure =
-        match client.list("/objects", &[("owner", without_user_prefix(user).to_owned())], LISTED_MAX).await {
-            Ok(owned) if !owned.rows.is_empty() => {
-                let names: Vec<_> = owned.rows.iter().map(|row| OBJECT_REF.name_of(row)).collect();
-                failure.hint(format!(
-                    "{user} owns {}{}",
-                    names.join(", "),
-                    if owned.has_more { " and more" } else { "" }
-                ))
-            }
-            Ok(_) | Err(_) => failure,
-        };
-    failure.hint(format!(
-        "`{command}` lists them; `charter object transfer` gives one away",
-        command = suggested_command!("charter object ls --owner {}", user)
-    ))
 }

@@ -72,6 +72,7 @@ fn require_resources_inside(policy: &Policy, event: &Event, events: &[Event]) ->
         | Area::Credential(
             CredentialEvent::PasswordChanged(_)
             | CredentialEvent::TokenRenewed(_)
+            | CredentialEvent::TokenKept(_)
             | CredentialEvent::TokenRevoked(_)
             | CredentialEvent::SessionEnded(_)
             | CredentialEvent::SessionsEnded(_),
@@ -228,6 +229,7 @@ fn require_may_change_service(policy: &Policy, event: &Event, ctx: &Context<'_>)
         | Area::Credential(
             CredentialEvent::PasswordChanged(_)
             | CredentialEvent::TokenRenewed(_)
+            | CredentialEvent::TokenKept(_)
             | CredentialEvent::TokenRevoked(_)
             | CredentialEvent::SessionEnded(_)
             | CredentialEvent::SessionsEnded(_),

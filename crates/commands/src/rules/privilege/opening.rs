@@ -78,6 +78,7 @@ pub(super) fn account_opened_by(policy: &Policy, event: &Event) -> Option<UserId
         | Area::Credential(
             CredentialEvent::PasswordChanged(_)
             | CredentialEvent::TokenRenewed(_)
+            | CredentialEvent::TokenKept(_)
             | CredentialEvent::TokenRevoked(_)
             | CredentialEvent::SessionEnded(_)
             | CredentialEvent::SessionsEnded(_),

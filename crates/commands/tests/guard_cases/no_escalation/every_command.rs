@@ -298,6 +298,7 @@ impl CommandGenerator {
                 let permissions = self.rng.percent(50).then(|| self.items());
                 IssueToken { user, permissions, ..self.token() }.into()
             }
+            "credential.keep_token" => KeepToken { token: self.any_token() }.into(),
             "credential.revoke_token" => RevokeToken { token: self.any_token() }.into(),
             "credential.end_session" => EndSession { session, user, expires_at: at(TOMORROW) }.into(),
             "credential.end_sessions" => EndSessions { user }.into(),

@@ -40,7 +40,8 @@ impl Found {
             Kind::AccessKept if self.group.is_some() => "Remove these members from the group yourself.",
             Kind::AccessKept => "Suspend or offboard this user yourself.",
             Kind::WorkingTokens => {
-                "Give these accounts new tokens, and revoke the tokens that this user issued."
+                "Give these accounts new tokens, and revoke the old tokens. Unless they were kept, they end when this \
+                 user has been inactive for 30 days."
             }
             Kind::OwnedObjects => "If this user has left, offboard them and name a successor.",
             Kind::Namesake => {
@@ -120,12 +121,9 @@ fn of_refusal(policy: &Policy, refusal: DirectoryRefusal) -> Option<Found> {
 
 fn working_tokens(policy: &Policy, now: Timestamp) -> Vec<Found> {
     let mut accounts_by_issuer: BTreeMap<UserId, Vec<UserId>> = BTreeMap::new();
-    let tokens = policy.users().filter(|user| user.is_active()).flat_map(|user| policy.tokens_of(user.id));
-    for token in tokens.filter(|token| token.expires_at.is_none_or(|end| now < end)) {
-        if let Some(issuer) = token.made_by.and_then(|issuer| policy.user(issuer))
-            && !issuer.is_active()
-        {
-            accounts_by_issuer.entry(issuer.id).or_default().push(token.user);
+    for (issuer, token) in policy.tokens_of_inactive_issuers(now) {
+        if policy.user(token.user).is_some_and(|account| account.is_active()) {
+            accounts_by_issuer.entry(issuer).or_default().push(token.user);
         }
     }
     let mut found = Vec::new();

@@ -118,7 +118,7 @@ deeds! {
     _ "a webhook" [RecordNotified];
     _ "an application" [RemoveIntegration StateRevision ApplyGuardedChanges RepairDifferences RenewToken];
     _ "an identity provider" [ConfirmIdentity];
-    _ "the successor of an administrator" [AcceptAccounts];
+    _ "the successor of an administrator" [AcceptAccounts KeepToken];
     _ "a user with a second factor or a browser" [AddFactor RemoveFactors EndSession];
 }
 

@@ -124,6 +124,7 @@ impl<'s> Reader<'s> {
             Area::Grant(GrantEvent::KeysRemoved(e)) => self.grant(e.grant),
             Area::Group(GroupEvent::MemberRemoved(e)) => self.member(e.group, e.user),
             Area::Credential(CredentialEvent::TokenRenewed(e)) => self.token(e.token),
+            Area::Credential(CredentialEvent::TokenKept(e)) => self.token(e.token),
             Area::Credential(CredentialEvent::TokenRevoked(e)) => self.token(e.token),
             Area::Feature(FeatureEvent::AccessRequest(AccessRequestEvent::Opened(e))) if e.is_hidden => {
                 Visibility::WithoutObject
