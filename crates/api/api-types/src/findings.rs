@@ -1,7 +1,7 @@
 //! Findings: access that is probably not needed, and the requests that would remove it.
 
 use crate::{
-    common::RoleRef,
+    common::{RoleRef, UserRef},
     decision_log::{DecisionCoverage, FollowerReach},
     escalations::Eligibility,
     grants::Grant,
@@ -73,6 +73,10 @@ pub struct Finding {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub eligibility: Option<Eligibility>,
+    /// For `password_without_factor`: the administrator.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub user: Option<UserRef>,
     /// For `rarely_used`: the most days on which it can have been used.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
@@ -80,7 +84,7 @@ pub struct Finding {
     /// Whether the fix needs a group of approvers. It is empty until the parameter `approvers` names one.
     pub needs_approvers: bool,
     /// The requests that fix it, in order. Each is a body for the preview of a command. The grant of the last
-    /// administrator and the grant of an owner have none.
+    /// administrator, the grant of an owner and `password_without_factor` have none.
     pub fix: Vec<FixStep>,
 }
 
@@ -104,11 +108,13 @@ pub enum FindingKind {
     UnusedGrant,
     /// An allow that gives nothing, because ceilings cap all of it for all of its users.
     CappedGrant,
+    /// A permanent administrator who is linked to the identity provider, and can sign in with a password alone.
+    PasswordWithoutFactor,
 }
 
 impl FindingKind {
     /// All kinds, in the order of a list.
-    pub const ALL: [Self; 8] = [
+    pub const ALL: [Self; 9] = [
         Self::PlatformWildcard,
         Self::SelfService,
         Self::SuspendedUser,
@@ -117,6 +123,7 @@ impl FindingKind {
         Self::UnusedPermissions,
         Self::UnusedGrant,
         Self::CappedGrant,
+        Self::PasswordWithoutFactor,
     ];
 
     /// Returns its name in the API.
@@ -130,6 +137,7 @@ impl FindingKind {
             Self::UnusedPermissions => "unused_permissions",
             Self::UnusedGrant => "unused_grant",
             Self::CappedGrant => "capped_grant",
+            Self::PasswordWithoutFactor => "password_without_factor",
         }
     }
 

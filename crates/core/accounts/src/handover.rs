@@ -8,7 +8,7 @@ use crate::{
 };
 use charter_commands::HandOver;
 use charter_engine::{Receipt, Request, RequestMeta};
-use charter_events::{Identity, UserId};
+use charter_events::{Identity, Profile, UserId};
 use charter_policy::Caller;
 
 /// All ways into an account after its handover. The caller states even those that stay, so that a keeper can't replace
@@ -33,6 +33,7 @@ impl Accounts {
         ways: WaysIn,
         meta: RequestMeta,
     ) -> Result<Receipt, IdentityError> {
+        let identity = ways.identity.clone();
         let patch = ProfilePatch {
             email: Some(ways.email),
             identity: Some(ways.identity),
@@ -45,7 +46,7 @@ impl Accounts {
         let Some(password) = ways.password else {
             return Ok(self.engine.submit(request).await?);
         };
-        let names = self.profile(user).await;
+        let names = self.profile(user).await.map(|names| Profile { identity, ..names });
         self.submit_with_password(request, user, &password, names.as_ref()).await
     }
 }

@@ -66,6 +66,9 @@ impl Accounts {
         }
         let policy = self.engine.policy();
         let Some(user) = self.user_by_login(&policy, name) else { return Ok(()) };
+        if !self.may_use_password(&policy, user).await {
+            return Ok(());
+        }
         let names = self.profile(user).await;
         let Some(to) = names.as_ref().and_then(|names| names.email.clone()) else { return Ok(()) };
         let server = self.config.public_url.as_deref();

@@ -4,7 +4,7 @@
 use crate::{accounts::Accounts, config::PasswordUsers, error::IdentityError};
 use charter_commands::Command;
 use charter_engine::Request;
-use charter_events::{NameTag, Profile, UserId};
+use charter_events::{Identity, NameTag, Profile, UserId};
 use charter_policy::{Policy, UserView};
 
 impl Accounts {
@@ -13,10 +13,52 @@ impl Accounts {
         &self.config.password_users
     }
 
-    /// Whether a user may sign in with their password.
-    pub(crate) fn may_use_password(&self, policy: &Policy, user: &UserView<'_>) -> bool {
+    /// Whether the setting `password_users` includes a user.
+    pub(crate) fn is_allowed_a_password(&self, policy: &Policy, user: &UserView<'_>) -> bool {
         let is_administrator = || policy.is_or_will_be_administrator(user.id, self.engine.now());
         self.is_password_user(user.profile.map(|profile| profile.username), is_administrator)
+    }
+
+    /// Whether a user has an identity at the configured provider. Names that can't be read count as such an identity.
+    async fn is_linked_to_provider(&self, user: &UserView<'_>) -> bool {
+        self.config.oidc_issuer.is_some()
+            && user.profile.is_some_and(|profile| profile.identity.is_some())
+            && self.profile(user.id).await.is_none_or(|names| self.is_at_provider(names.identity.as_ref()))
+    }
+
+    fn is_at_provider(&self, identity: Option<&Identity>) -> bool {
+        identity.is_some_and(|identity| Some(&identity.issuer) == self.config.oidc_issuer.as_ref())
+    }
+
+    /// Whether a user's password counts. That of a person who is linked to the provider does not, unless they are a
+    /// permanent administrator, who needs a way in during an outage of the provider.
+    pub(crate) async fn may_use_password(&self, policy: &Policy, user: UserId) -> bool {
+        let Some(user) = policy.user(user) else { return false };
+        self.is_allowed_a_password(policy, &user)
+            && (!self.is_linked_to_provider(&user).await || self.is_permanent_administrator(policy, user.id))
+    }
+
+    fn is_permanent_administrator(&self, policy: &Policy, user: UserId) -> bool {
+        policy.permanent_administrators(self.engine.now()).contains(&user)
+    }
+
+    /// Returns the permanent administrators who are linked to the provider, and can avoid it with a password alone.
+    /// Without a provider, it returns `None`.
+    pub async fn administrators_who_can_avoid_provider(&self, policy: &Policy) -> Option<Vec<UserId>> {
+        self.config.oidc_issuer.as_ref()?;
+        let mut found = Vec::new();
+        for user in
+            policy.permanent_administrators(self.engine.now()).into_iter().filter_map(|id| policy.user(id))
+        {
+            let has_password_alone = user.has_password && !policy.has_factor(user.id);
+            if has_password_alone
+                && self.is_allowed_a_password(policy, &user)
+                && self.is_linked_to_provider(&user).await
+            {
+                found.push(user.id);
+            }
+        }
+        Some(found)
     }
 
     /// Refuses a command that gives a password to a user who may not use one.
@@ -34,7 +76,10 @@ impl Accounts {
         let is_administrator =
             || makes_one || self.engine.policy().is_or_will_be_administrator(user, self.engine.now());
         let username = names.map(|names| self.profile_cipher.tag(names.username.as_str()));
-        if self.is_password_user(username, is_administrator) {
+        let signs_in_at_provider = self.is_at_provider(names.and_then(|names| names.identity.as_ref()))
+            && !makes_one
+            && !self.is_permanent_administrator(&self.engine.policy(), user);
+        if self.is_password_user(username, is_administrator) && !signs_in_at_provider {
             Ok(())
         } else {
             Err(IdentityError::PasswordsOff)
@@ -62,7 +107,7 @@ impl Accounts {
         let has_provider = self.config.oidc_issuer.is_some();
         let can_sign_in = |user: UserView<'_>| {
             (has_provider && user.profile.is_some_and(|profile| profile.identity.is_some()))
-                || (user.has_password && self.may_use_password(&policy, &user))
+                || (user.has_password && self.is_allowed_a_password(&policy, &user))
         };
         let mut administrators = policy.permanent_administrators(self.engine.now()).into_iter();
         administrators.any(|user| policy.user(user).is_some_and(can_sign_in))

@@ -22,7 +22,7 @@ impl Accounts {
     ) -> Result<(), IdentityError> {
         match password {
             Some(password) => self.require_password(auth.user, password).await,
-            None if self.is_old_session(&auth.into()) => Err(self.recent_sign_in_required(auth.user)),
+            None if self.is_old_session(&auth.into()) => Err(self.recent_sign_in_required(auth.user).await),
             None => Ok(()),
         }
     }
@@ -39,11 +39,11 @@ impl Accounts {
             return Ok(());
         };
         self.engine.precheck(request).await?;
-        Err(self.recent_sign_in_required(old.0.user))
+        Err(self.recent_sign_in_required(old.0.user).await)
     }
 
-    fn recent_sign_in_required(&self, user: UserId) -> IdentityError {
-        let ways = self.first_factors(user);
+    async fn recent_sign_in_required(&self, user: UserId) -> IdentityError {
+        let ways = self.first_factors(user).await;
         if ways.provider && !ways.password {
             IdentityError::RecentSignInAtProviderRequired
         } else {

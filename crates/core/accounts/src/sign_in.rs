@@ -207,6 +207,10 @@ impl Accounts {
         // A password that was not compared does not count as an attempt.
         let matches = matches.inspect_err(|_| limiter.give_back(&attempt))?;
         let (user, hash) = user.zip(hash).filter(|_| matches).ok_or(SignInError::Refused)?;
+        // This reads the user's names, so it comes last. Otherwise its time would show that the account exists.
+        if !self.may_use_password(&policy, user).await {
+            return Err(SignInError::Refused);
+        }
         let temporary = match passwords::remaining_uses(&hash) {
             RemainingUses::Unlimited => None,
             RemainingUses::Once => Some(hash),
@@ -291,14 +295,14 @@ impl Accounts {
         .await
     }
 
-    /// Finds an active user by username or login name, in any case, who has a password and may use it.
+    /// Finds an active user by username or login name, in any case, who has a password that `password_users` allows.
     pub(crate) fn user_by_login(&self, policy: &Policy, name: &str) -> Option<UserId> {
         let (user, ..) = self
             .users_by_spelling(policy, name)
             .find(|(_, names, tag)| names.username == *tag || names.login_name == Some(*tag))?;
         let user = policy.user(user)?;
         let has_password = user.has_password && !policy.has_untrusted_password(user.id, self.engine.now());
-        (user.is_active() && has_password && self.may_use_password(policy, &user)).then_some(user.id)
+        (user.is_active() && has_password && self.is_allowed_a_password(policy, &user)).then_some(user.id)
     }
 
     /// Begins a session. `temporary` is the stored hash of the temporary password that it uses up.

@@ -62,17 +62,18 @@ impl Accounts {
         if self.engine.policy().has_factor(auth.user) {
             return self.factor_options(auth.user).await;
         }
-        Ok(self.first_factors(auth.user))
+        Ok(self.first_factors(auth.user).await)
     }
 
     /// Returns whether a user can sign in with a password, and at the identity provider.
-    pub(crate) fn first_factors(&self, user: UserId) -> ProofOptions {
+    pub(crate) async fn first_factors(&self, user: UserId) -> ProofOptions {
         let policy = self.engine.policy();
+        let may_use_password = self.may_use_password(&policy, user).await;
         let user = policy.user(user);
         let has_identity =
             user.as_ref().and_then(|user| user.profile).is_some_and(|profile| profile.identity.is_some());
         ProofOptions {
-            password: user.is_some_and(|user| user.has_password && self.may_use_password(&policy, &user)),
+            password: may_use_password && user.is_some_and(|user| user.has_password),
             provider: has_identity && self.config.oidc_issuer.is_some(),
             ..ProofOptions::default()
         }

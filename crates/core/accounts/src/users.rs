@@ -489,7 +489,7 @@ impl Accounts {
         password: &SecretText,
     ) -> Result<(), IdentityError> {
         let policy = self.engine.policy();
-        if !policy.user(user).is_some_and(|user| self.may_use_password(&policy, &user)) {
+        if !self.may_use_password(&policy, user).await {
             return Err(IdentityError::PasswordsOff);
         }
         let tag = self.profile_cipher.purpose_tag("password", &user.to_string());

@@ -50,7 +50,8 @@ function limitsOf({ use_is_known, followers, grants_of_unknown_use, denies_not_e
   return texts.filter((text) => text !== false);
 }
 
-function Holder({ grant, eligibility, role }: Finding) {
+function Holder({ grant, eligibility, role, user }: Finding) {
+  if (user) return userName(user);
   const subject = grant?.subject ?? eligibility?.subject;
   return subject ? <SubjectLink subject={subject} /> : role && <RoleLink role={role} />;
 }

@@ -81,6 +81,7 @@ export function Fix(props: FixProps) {
   const { kind, fix, needs_approvers } = props.finding;
   if (props.finding.grant?.owner_grant)
     return <span className="small">{t("Transfer the object to another owner")}</span>;
+  if (props.finding.user) return <span className="small">{t("They add the factor themselves")}</span>;
   if (fix.length === 0 && !needs_approvers) return <span className="small">{t("One administrator has to stay")}</span>;
   return (
     <DialogButton label={KINDS[kind].fix} of={props.name}>

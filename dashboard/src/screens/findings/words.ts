@@ -51,6 +51,11 @@ export const KINDS: Record<Finding["kind"], KindWords> = {
     about: t("A ceiling caps these grants. They would apply again if the ceiling were removed."),
     fix: t("Revoke"),
   },
+  password_without_factor: {
+    title: t("Passwords without a second factor"),
+    about: t("These administrators can avoid the identity provider with a password alone. Each needs a second factor."),
+    fix: "",
+  },
   unused_grant: {
     title: t("Unused grants"),
     about: t("No recorded request needed them."),

@@ -169,7 +169,7 @@ pub(crate) async fn protection(request: AuthenticatedRequest) -> ApiResult<dto::
     let protection = dto::SignInProtection {
         require_factor: accounts.factor_requirement().map(|users| users.as_str().to_owned()),
         step_up: control.limits().proof_demands.iter().map(|demand| demand.as_str().to_owned()).collect(),
-        administrators_without_factor: accounts.administrators_without_factor(&request.policy) as u64,
+        administrators_without_factor: accounts.administrators_without_factor(&request.policy).await as u64,
     };
     Ok(ApiResponse::ok(request.policy.version(), protection))
 }

@@ -106,6 +106,10 @@ pub(crate) async fn run(app: &App, args: Args) -> Outcome {
             Err(Failure::usage("this fix is an eligibility that needs approval")
                 .hint("add `--approvers GROUP`"))
         }
+        [] if found.kind == FindingKind::PasswordWithoutFactor => {
+            Err(Failure::error("only this administrator can fix that")
+                .hint("they run `charter account factor add`"))
+        }
         [] => Err(Failure::error("this grant has no fix: no administrator would be left without it")),
         steps => fix(app, &client, steps, confirm.yes).await,
     }
@@ -214,7 +218,7 @@ fn in_words(row: &Value) -> Cow<'_, Value> {
     let role = role.map(|slug| json!(format!("role {slug}")));
     Cow::Owned(json!({
         "id": row.get("id"),
-        "to": given.get("to"),
+        "to": given.get("to").or(row.pointer("/user/username")),
         "what": role.as_ref().or(given.get("what")),
         "on": row.pointer("/eligibility/scope").or(given.get("on")),
         "unused": row.get("role").and(row.get("permissions")),

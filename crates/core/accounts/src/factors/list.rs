@@ -95,13 +95,17 @@ impl Accounts {
     }
 
     /// Counts the active administrators who can sign in with a password alone.
-    pub fn administrators_without_factor(&self, policy: &Policy) -> usize {
+    pub async fn administrators_without_factor(&self, policy: &Policy) -> usize {
         let now = self.engine.now();
         let unprotected = policy
             .users()
             .filter(|user| user.is_active() && user.has_password && !policy.has_factor(user.id));
-        unprotected
-            .filter(|user| policy.is_administrator(user.id, now) && self.may_use_password(policy, user))
-            .count()
+        let administrators: Vec<UserId> =
+            unprotected.map(|user| user.id).filter(|user| policy.is_administrator(*user, now)).collect();
+        let mut count = 0;
+        for user in administrators {
+            count += usize::from(self.may_use_password(policy, user).await);
+        }
+        count
     }
 }

@@ -1,6 +1,6 @@
 //! What can be found.
 
-use charter_events::{EligibilityId, GrantId, Pattern, RoleId, SeededRole, Timestamp};
+use charter_events::{EligibilityId, GrantId, Pattern, RoleId, SeededRole, Timestamp, UserId};
 use charter_policy::{ContentView, GrantView, Policy};
 use uuid::Uuid;
 
@@ -11,14 +11,22 @@ pub enum Finding {
     SelfService(EligibilityId),
     SuspendedUser(GrantId),
     DenyWithoutEffect(GrantId),
-    RarelyUsed { grant: GrantId, days: usize },
-    UnusedPermissions { role: RoleId, permissions: Vec<Pattern> },
+    RarelyUsed {
+        grant: GrantId,
+        days: usize,
+    },
+    UnusedPermissions {
+        role: RoleId,
+        permissions: Vec<Pattern>,
+    },
     UnusedGrant(GrantId),
     CappedGrant(GrantId),
+    /// The route adds this kind, because it depends on the settings of sign-in.
+    PasswordWithoutFactor(UserId),
 }
 
 impl Finding {
-    /// Returns the id of the grant, role or eligibility.
+    /// Returns the id of the grant, role, eligibility or user.
     pub const fn about(&self) -> Uuid {
         match self {
             Self::PlatformWildcard(grant)
@@ -29,6 +37,7 @@ impl Finding {
             | Self::UnusedGrant(grant) => grant.as_uuid(),
             Self::SelfService(eligibility) => eligibility.as_uuid(),
             Self::UnusedPermissions { role, .. } => role.as_uuid(),
+            Self::PasswordWithoutFactor(user) => user.as_uuid(),
         }
     }
 }

@@ -67,7 +67,14 @@ pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<dto::Findin
     let examining =
         control.decision_log().findings(request.share, Arc::clone(&reader.policy), reader.now, days);
     let Report { found, coverage: covered } = examining.await?;
-    let FindingsReport { findings, usage, use_is_known } = found;
+    let FindingsReport { mut findings, usage, use_is_known } = found;
+    let avoiding_provider = control.accounts().administrators_who_can_avoid_provider(&reader.policy).await;
+    findings.all.extend(avoiding_provider.iter().flatten().copied().map(Finding::PasswordWithoutFactor));
+    findings.all.sort_unstable();
+    let was_looked_for = |kind: &FindingKind| match kind {
+        FindingKind::PasswordWithoutFactor => avoiding_provider.is_some(),
+        _ => use_is_known || !kind.is_about_use(),
+    };
     let fits = |finding: &&Finding| {
         kind.is_none_or(|kind| kind_of(finding).as_str() == kind) && id.is_none_or(|id| id_of(finding) == id)
     };
@@ -84,7 +91,7 @@ pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<dto::Findin
         followers: followers(&reader, &usage).await,
         grants_of_unknown_use: findings.grants_of_unknown_use,
         denies_not_examined: findings.denies_not_examined,
-        counts: counts(&findings.all, use_is_known),
+        counts: counts(&findings.all, FindingKind::ALL.into_iter().filter(was_looked_for)),
         items,
         leavers,
         next,
@@ -108,8 +115,7 @@ fn after_cursor<'a>(findings: &'a [Finding], page: &PageRequest) -> &'a [Finding
     findings.get(first..).unwrap_or_default()
 }
 
-fn counts(findings: &[Finding], use_is_known: bool) -> Vec<dto::FindingCount> {
-    let looked_for = FindingKind::ALL.into_iter().filter(|kind| use_is_known || !kind.is_about_use());
+fn counts(findings: &[Finding], looked_for: impl Iterator<Item = FindingKind>) -> Vec<dto::FindingCount> {
     let count_of = |kind| findings.iter().filter(|finding| kind_of(finding) == kind).count() as u64;
     looked_for.map(|kind| dto::FindingCount { kind, count: count_of(kind) }).collect()
 }

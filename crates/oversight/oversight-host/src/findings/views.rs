@@ -18,6 +18,7 @@ pub(crate) const fn kind_of(finding: &Finding) -> FindingKind {
         Finding::UnusedPermissions { .. } => FindingKind::UnusedPermissions,
         Finding::UnusedGrant(_) => FindingKind::UnusedGrant,
         Finding::CappedGrant(_) => FindingKind::CappedGrant,
+        Finding::PasswordWithoutFactor(_) => FindingKind::PasswordWithoutFactor,
     }
 }
 
@@ -39,6 +40,7 @@ pub(crate) async fn describe(
         role: None,
         permissions: Vec::new(),
         eligibility: None,
+        user: None,
         days_used: None,
         needs_approvers: false,
         fix: Vec::new(),
@@ -50,6 +52,9 @@ pub(crate) async fn describe(
                 eligibilities::eligibilities(request, std::slice::from_ref(eligibility)).await.pop();
             shown.needs_approvers = true;
             shown.fix.extend(approvers.map(|approvers| require_approval(policy, eligibility, approvers)));
+        }
+        Finding::PasswordWithoutFactor(user) => {
+            shown.user = Some(views::UserNames::of(request, vec![*user]).await.user(*user))
         }
         Finding::UnusedPermissions { role, permissions } => {
             let role = policy.role(*role)?;

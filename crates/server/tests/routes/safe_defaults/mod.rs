@@ -1,6 +1,7 @@
 //! With the settings that `charter serve` has by default, no thief, leaver or namesake gets in.
 
 mod issued_tokens;
+mod linked_people;
 
 use crate::{
     as_of::OffsetClock,
