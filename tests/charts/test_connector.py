@@ -96,7 +96,7 @@ def test_connectors_mirror_an_escalation_and_one_takes_over(node: Node) -> None:
 
     installation.charter(server, "user create alice")
     for offer in ("kubernetes-edit --on namespace:prod/payments", "kubernetes-cluster-admin --on cluster:prod"):
-        installation.charter(server, f"request eligibility give alice --max 1h --role {offer}")
+        installation.charter(server, f"request eligibility give alice --max 1h --self-service --role {offer}")
     eventually(lambda: run(*check.split(), variables=administrator))
     alice = administrator | cluster.variables_of("alice") | {"CHARTER_CONFIG": f"{node.folder}/alice.toml"}
     link = installation.charter(server, "user reset-link alice")

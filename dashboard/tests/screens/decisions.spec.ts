@@ -52,7 +52,7 @@ test("recorded decisions are listed, tried in a preview, and explained after the
 
 test("findings say what was not looked for, and are fixed through the preview", async ({ site, ada }) => {
   await site.api("POST", "/users/jun/suspend", {});
-  await site.api("POST", "/eligibilities", { subject: "group:builders", role: "game-operator", scope: "folder:eu" });
+  await site.api("POST", "/eligibilities", { subject: "group:builders", role: "game-operator", scope: "folder:eu", rules: { approvals: 0 } });
   await site.api("POST", "/grants", { subject: "user:kofi", role: "administrator", scope: "global" });
   await ada.go("Audit");
   await ada.follow("Access reviews");
@@ -73,7 +73,7 @@ test("findings say what was not looked for, and are fixed through the preview", 
   expect(await site.api("GET", "/eligibilities")).toMatchObject({ items: [{ rules: { approvals: 1 } }] });
 
   // Only a rarely used role has two steps, and finding one takes ten recorded days. So a fix gets another first step.
-  const body = { subject: "user:kofi", role: "game-operator", scope: "folder:us" };
+  const body = { subject: "user:kofi", role: "game-operator", scope: "folder:us", rules: { approvals: 0 } };
   const findings = await site.api<{ items: { fix: object[] }[] }>("GET", "/findings");
   for (const { fix } of findings.items) fix.unshift({ method: "POST", path: "/api/v1/eligibilities", body });
   await ada.page.route("**/api/v1/findings?*", (route) => route.fulfill({ json: findings }));

@@ -26,7 +26,8 @@ pub struct EscalationRules {
     /// The group whose members approve, deny, end and review.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub approvers: Option<String>,
-    /// How many approvals a request needs; by default 1 if there are approvers, except for break-glass.
+    /// How many approvals a request needs; by default 1 if there are approvers, except for break-glass. With 0 and no
+    /// break-glass, users take the role without an approval or an alarm.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub approvals: Option<u32>,
     /// How many denials end a request; by default 1.

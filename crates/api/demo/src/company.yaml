@@ -153,7 +153,8 @@ eligibilities:
      rules: {approvers: team-leads, approvals: 1, max_seconds: 14400, pending_seconds: 86400}}
   - {subject: "group:developers", role: server-admin, scope: "folder:na-production",
      rules: {approvers: team-leads, approvals: 1, max_seconds: 14400, pending_seconds: 86400}}
-  - {subject: "group:support", role: moderator, scope: "folder:eu-production", rules: {max_seconds: 3600}}
+  - {subject: "group:support", role: moderator, scope: "folder:eu-production",
+     rules: {approvals: 0, max_seconds: 3600}}
   - {subject: "group:on-call", role: game-operator, scope: "folder:eu-production-player-data",
      rules: {break_glass: true, approvers: team-leads, max_seconds: 1800}}
 

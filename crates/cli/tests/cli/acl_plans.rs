@@ -131,7 +131,7 @@ fn eligibilities_and_escalations_are_listed_instead_of_no_changes() {
     apply(&home, &declare("server:lobby", "purge => true,", reader));
     home.file("open.pp", &declare("server:lobby", "", reader));
     home.run_with(&["user", "create", "olga", "--password-stdin"], PASSWORD).done();
-    home.run("request eligibility give olga --role game-operator --on server:lobby").done();
+    home.run("request eligibility give olga --self-service --role game-operator --on server:lobby").done();
     let olga = Home::at(&server);
     olga.run_with(&["login", "olga", "--password-stdin"], PASSWORD).done();
     olga.run("escalate --to game-operator --on server:lobby --for 10m --reason Outage").done();

@@ -63,7 +63,11 @@ fn undocumented_bodies() -> Vec<(&'static str, &'static str, Value)> {
         ("POST", "/apps/x/x/rollback", json!({})),
         ("POST", "/apps/x/x/collect", json!({})),
         ("POST", "/ceilings", json!({"slug": "x", "scope": "global"})),
-        ("POST", "/eligibilities", json!({"subject": "user:x", "role": "x", "scope": "global"})),
+        (
+            "POST",
+            "/eligibilities",
+            json!({"subject": "user:x", "role": "x", "scope": "global", "rules": {"approvals": 0}}),
+        ),
         ("POST", "/escalations", json!({"seconds": 1})),
         ("POST", "/escalation-dry-run", json!({"seconds": 1})),
         ("POST", "/escalations/x/approve", json!({})),

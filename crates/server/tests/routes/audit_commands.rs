@@ -128,7 +128,8 @@ async fn pages_list_each_command_once_and_whole() {
 async fn one_filter_finds_both_kinds_of_request() {
     let api = Api::populated().await;
     let bob = api.user("bob").await;
-    let eligibility = json!({"subject": "user:bob", "role": "viewer", "scope": "folder:eu"});
+    let eligibility =
+        json!({"subject": "user:bob", "role": "viewer", "scope": "folder:eu", "rules": {"approvals": 0}});
     api.admin("POST", "/eligibilities", eligibility).await.ok(200);
     api.by(&bob, "POST", "/access-requests", json!({"object": "server:s1", "permissions": [READ]}))
         .await

@@ -20,8 +20,7 @@ async fn register(api: &Api, name: &str, user: &str) {
         .ok(201);
     let role = json!({"slug": name, "scope": "object", "permissions": ["kubernetes.role.edit"]});
     api.admin("POST", "/roles", role).await.ok(201);
-    let eligibility =
-        json!({"subject": format!("user:{user}"), "role": name, "scope": format!("cluster:{name}")});
+    let eligibility = json!({"subject": format!("user:{user}"), "role": name, "scope": format!("cluster:{name}"), "rules": {"approvals": 0}});
     api.admin("POST", "/eligibilities", eligibility).await.ok(200);
 }
 

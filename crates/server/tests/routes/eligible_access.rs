@@ -30,9 +30,13 @@ async fn eligible_for_restart(api: &Api, object: &str) -> Vec<String> {
 async fn eligibility_is_listed_where_its_grant_would_reach() {
     let api = with_eligibility().await;
     for role in ["administrator", "fixer"] {
-        api.admin("POST", "/eligibilities", json!({"subject": "user:lea", "role": role, "scope": "global"}))
-            .await
-            .ok(200);
+        api.admin(
+            "POST",
+            "/eligibilities",
+            json!({"subject": "user:lea", "role": role, "scope": "global", "rules": {"approvals": 0}}),
+        )
+        .await
+        .ok(200);
     }
     assert_eq!(eligible_for_restart(&api, "server:s1").await, ["fixer", "administrator", "fixer"]);
     assert_eq!(eligible_for_restart(&api, "server:s2").await, ["administrator", "fixer"]);
@@ -61,7 +65,7 @@ async fn preview_names_who_comes_to_be_eligible() {
     api.admin(
         "POST",
         "/eligibilities",
-        json!({"subject": "group:fixer", "role": "viewer", "scope": "global"}),
+        json!({"subject": "group:fixer", "role": "viewer", "scope": "global", "rules": {"approvals": 0}}),
     )
     .await
     .ok(200);
@@ -117,7 +121,7 @@ async fn owner_changes_eligibilities_only_so_often() {
     api.grant("user:owner", &["core.escalation.configure", RESTART, "minecraft.server.read"], "server:s2")
         .await;
     let give = |seconds: u32| {
-        let rules = json!({"max_seconds": seconds});
+        let rules = json!({"max_seconds": seconds, "approvals": 0});
         json!({"subject": "user:nina", "role": "fixer", "scope": "server:s2", "rules": rules})
     };
     let mut accepted = 0;

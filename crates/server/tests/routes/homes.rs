@@ -146,7 +146,7 @@ async fn leaver_loses_an_escalation_and_the_ceiling_caps_the_eligibility_that_st
     api.admin("POST", "/roles", json!({"slug": "support", "scope": "object", "permissions": [READ]}))
         .await
         .ok(201);
-    let eligibility = json!({"subject": "user:mia", "role": "support", "scope": "folder:docs:acme"});
+    let eligibility = json!({"subject": "user:mia", "role": "support", "scope": "folder:docs:acme", "rules": {"approvals": 0}});
     api.admin("POST", "/eligibilities", eligibility).await.ok(200);
     let request = json!({"role": "support", "scope": "folder:docs:acme", "seconds": 600, "reason": "INC-42"});
     let begun = api.by(&mia, "POST", "/escalations", request.clone()).await.ok(201);

@@ -170,7 +170,7 @@ async fn map_has_what_is_set_inherited_temporary_further_in_and_can_be_asked_for
     api.admin("POST", "/roles", json!({"slug": "all", "scope": "object", "permissions": ["minecraft.*"]}))
         .await
         .ok(201);
-    let eligibility = json!({"subject": "group:crew", "role": "all", "scope": "folder:Production"});
+    let eligibility = json!({"subject": "group:crew", "role": "all", "scope": "folder:Production", "rules": {"approvals": 0}});
     api.admin("POST", "/eligibilities", eligibility).await.ok(200);
 
     let map = api.admin("POST", "/map", json!({})).await.ok(200).body;

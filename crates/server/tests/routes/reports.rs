@@ -156,7 +156,7 @@ async fn add_readers(api: &Api, rng: &mut Rng) -> Ids {
             READS.into_iter().filter(|key| *key == "core.folder.read" || rng.percent(60)).collect();
         api.grant(&format!("user:{user}"), &keys, scope).await;
         let (kind, name) = rng.pick(&OBJECTS);
-        let eligibility = json!({"subject": "group:g0", "role": "reads", "scope": format!("{kind}:{name}")});
+        let eligibility = json!({"subject": "group:g0", "role": "reads", "scope": format!("{kind}:{name}"), "rules": {"approvals": 0}});
         let given = api.admin("POST", "/eligibilities", eligibility).await.ok(200);
         eligibilities.insert(given.body["id"].as_str().unwrap().to_owned());
     }
@@ -172,7 +172,7 @@ async fn add_requests_and_reviews(api: &Api, rng: &mut Rng, created: &mut Create
             (
                 &api.admin,
                 "/eligibilities",
-                json!({"subject": "user:asker", "role": "reads", "scope": object}),
+                json!({"subject": "user:asker", "role": "reads", "scope": object, "rules": {"approvals": 0}}),
             ),
             (
                 &asker,
@@ -253,7 +253,8 @@ async fn preview_of_an_eligibility_names_no_member_of_its_group() {
     api.user_without_token("secret-member").await;
     api.admin("POST", "/objects/folder/eu/transfer", json!({"owner": "olga"})).await.ok(200);
     crate::escalations::make_eligible(&api, "fixer", ["ada", "secret-member"], json!({})).await;
-    let eligibility = json!({"subject": "group:fixer", "role": "fixer", "scope": "folder:eu"});
+    let eligibility =
+        json!({"subject": "group:fixer", "role": "fixer", "scope": "folder:eu", "rules": {"approvals": 0}});
     let change = json!({"method": "POST", "path": "/api/v1/eligibilities", "body": eligibility, "map": true});
 
     assert!(api.admin("POST", "/commands/preview", change.clone()).await.text.contains("secret-member"));

@@ -115,7 +115,8 @@ async fn escalation_names_its_hidden_object_and_role_only_until_it_ends() {
     let bob = api.sign_in("bob").await;
     let role = json!({"slug": "restarter", "name": "Restarter", "scope": "object", "permissions": [RESTART]});
     api.admin("POST", "/roles", role).await.ok(201);
-    let eligibility = json!({"subject": "user:bob", "role": "restarter", "scope": "server:s1"});
+    let eligibility =
+        json!({"subject": "user:bob", "role": "restarter", "scope": "server:s1", "rules": {"approvals": 0}});
     api.admin("POST", "/eligibilities", eligibility).await.ok(200);
     let details = |reply: &Reply| {
         json!(

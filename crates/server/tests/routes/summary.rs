@@ -25,7 +25,7 @@ fn change(method: &str, path: &str, body: &Value) -> Value {
 }
 
 fn team_on_europe() -> Value {
-    json!({"subject": "group:team", "role": "player", "scope": "folder:eu"})
+    json!({"subject": "group:team", "role": "player", "scope": "folder:eu", "rules": {"approvals": 0}})
 }
 
 async fn preview(api: &Api, secret: &str, change: Value) -> Value {
@@ -207,7 +207,8 @@ async fn preview_warns_of_a_wildcard_and_of_a_deny_without_effect() {
 async fn caller_learns_their_own_gain_in_a_hidden_folder_whose_objects_they_see() {
     let api = with_team(0).await;
     let nina = api.user("nina").await;
-    let eligibility = json!({"subject": "user:nina", "role": "player", "scope": "folder:eu"});
+    let eligibility =
+        json!({"subject": "user:nina", "role": "player", "scope": "folder:eu", "rules": {"approvals": 0}});
     api.admin("POST", "/eligibilities", eligibility).await.ok(200);
     let request = json!({"role": "player", "seconds": 60, "reason": "the lobby is down"});
 

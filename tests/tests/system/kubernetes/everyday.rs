@@ -33,7 +33,7 @@ async fn new_namespace_is_offered_by_its_label() {
     let fixture = Fixture::start_with(&format!("{SETTINGS}{GROUPS}")).await;
     fixture.ok(
         "admin",
-        "charter request eligibility give user:bob --role kubernetes-edit --on folder:kubernetes-prod/teams
+        "charter request eligibility give user:bob --self-service --role kubernetes-edit --on folder:kubernetes-prod/teams
          kubectl create namespace team-a; kubectl create namespace team-b
          kubectl label namespace team-a team-b kube-escalate-roles kind=team",
     );
@@ -89,7 +89,7 @@ async fn cluster_wide_roles_are_usable_and_nothing_lasts() {
     for scope in ["cluster:prod", "namespace:prod/payments"] {
         fixture.ok(
             "admin",
-            &format!("charter request eligibility give user:alice --role kubernetes-admin --on {scope}"),
+            &format!("charter request eligibility give user:alice --self-service --role kubernetes-admin --on {scope}"),
         );
     }
     let bind =

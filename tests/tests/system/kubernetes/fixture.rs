@@ -64,7 +64,7 @@ impl Fixture {
             fixture.ok(
                 "admin",
                 &format!(
-                    "charter request eligibility give user:alice --role {role} --on {scope} --extensions 3"
+                    "charter request eligibility give user:alice --self-service --role {role} --on {scope} --extensions 3"
                 ),
             );
         }

@@ -132,7 +132,7 @@ async fn refused_job_is_a_refused_escalation() {
     fixture.start_connector(&[]);
     fixture.ok(
         "admin",
-        "charter request eligibility give user:alice --role kubernetes-admin --on namespace:prod/payments",
+        "charter request eligibility give user:alice --self-service --role kubernetes-admin --on namespace:prod/payments",
     );
     fixture.ok("admin", "charter-kubernetes check");
     for namespace in ["payments", "kube-escalate-roles"] {

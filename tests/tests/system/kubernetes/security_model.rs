@@ -260,7 +260,7 @@ async fn rbac_boundary() {
     fixture.ok(
         "admin",
         "charter role create kubernetes-view --scope object -p kubernetes.cluster.read
-         charter request eligibility give user:alice --role kubernetes-view --on cluster:prod",
+         charter request eligibility give user:alice --self-service --role kubernetes-view --on cluster:prod",
     );
     fixture.refused("alice", &escalate("--to kubernetes-view"), "do not offer this role");
     fixture.escalate(600).await;
@@ -295,7 +295,7 @@ async fn escalated_user_cannot_prolong_their_access() {
     let mut fixture = Fixture::start().await;
     fixture.ok(
         "admin",
-        "charter request eligibility give user:alice --role kubernetes-admin --on namespace:prod/payments",
+        "charter request eligibility give user:alice --self-service --role kubernetes-admin --on namespace:prod/payments",
     );
     fixture.ok("alice", &escalate("--to admin -n payments"));
     fixture.escalate(600).await;

@@ -145,7 +145,7 @@ async fn command_goes_on_after_a_proof_at_a_terminal_and_says_what_to_do_elsewhe
     backup.answer(CODE_PROMPT, &ada.app.unused_code(&site)).await;
     backup.end().await.with(0, ".backup");
     cli.run(MAKE_ADMINISTRATOR).await.with(0, "");
-    cli.run("request eligibility give pia --role administrator --requires-proof")
+    cli.run("request eligibility give pia --self-service --role administrator --requires-proof")
         .await
         .with(0, "a fresh proof");
     assert_eq!(cli.json("account factor ls --for pia").await.as_array().unwrap().len(), 2);

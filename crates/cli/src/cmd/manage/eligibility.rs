@@ -11,7 +11,7 @@ use crate::{
         object_names::resolve_optional,
     },
     example::example,
-    exit::{Exit, Outcome},
+    exit::{Exit, Failure, Outcome},
 };
 use charter_api_types::{Eligibility, EligibilityCreate, EscalationRules};
 use charter_server::input::parse_seconds;
@@ -22,7 +22,7 @@ pub(crate) enum Verb {
     /// List eligibilities
     Ls(LimitArgs),
     /// Let a user or a group escalate to a role; if they are already eligible, replace the rules
-    #[command(after_help = example(&["charter request eligibility give alice --role viewer --max 4h"]))]
+    #[command(after_help = example(&["charter request eligibility give alice --role viewer --approvers leads"]))]
     Give(GiveArgs),
     /// Withdraw an eligibility, and end its escalations
     Withdraw {
@@ -79,6 +79,9 @@ pub(crate) struct GiveArgs {
     /// For emergencies: no approval, a longer reason, an alarm, and a review afterwards
     #[arg(long)]
     break_glass: bool,
+    /// They take the role at once, without an approval and without an alarm
+    #[arg(long, conflicts_with_all = ["break_glass", "approvals"])]
+    self_service: bool,
 }
 
 pub(crate) async fn run(app: &App, verb: Verb) -> Outcome {
@@ -96,6 +99,11 @@ pub(crate) async fn run(app: &App, verb: Verb) -> Outcome {
 }
 
 async fn give(app: &App, client: &Client, args: GiveArgs) -> Outcome<()> {
+    if args.approvers.is_none() && args.approvals.is_none() && !args.break_glass && !args.self_service {
+        return Err(Failure::usage("say who approves a request for this role").hint(
+            "add `--approvers GROUP`, or `--break-glass` for an alarm, or `--self-service` for neither",
+        ));
+    }
     let body = EligibilityCreate {
         subject: subject_name(client, &args.subject).await?,
         role: args.role,
@@ -105,7 +113,7 @@ async fn give(app: &App, client: &Client, args: GiveArgs) -> Outcome<()> {
             reason_pattern: args.reason_pattern,
             ticket_required: args.require_ticket,
             approvers: args.approvers,
-            approvals: args.approvals,
+            approvals: if args.self_service { Some(0) } else { args.approvals },
             denials: args.denials,
             pending_seconds: args.approve_within,
             activation_seconds: args.activate_within.unwrap_or(0),

@@ -11,7 +11,7 @@ use charter_http::views::{
 };
 use charter_http_core::{
     body::{Body, NoBody},
-    describe, filtered_page,
+    codes, describe, filtered_page,
     parameter::Parameter,
     problem::Problem,
     request_context::{AuthenticatedRequest, RequiredPermission},
@@ -70,6 +70,7 @@ pub(crate) async fn own(request: AuthenticatedRequest) -> ApiResult<EligibilityP
 /// Gives an eligibility, or replaces its rules.
 ///
 /// A subject has at most one for a role on a scope, and one for break-glass. The caller needs the role without an end.
+/// The rules have `approvers` or `break_glass`, or choose self-service with `approvals: 0`.
 #[describe(operation_id = "give_eligibility", tag = "escalations",
     request_body = dto::EligibilityCreate,
     responses((status = 200, description = "The eligibility", body = dto::Eligibility)))]
@@ -78,6 +79,7 @@ pub(crate) async fn give(
     body: Body<dto::EligibilityCreate>,
 ) -> ApiResult<dto::Eligibility> {
     let Body { value: dto::EligibilityCreate { subject, role, scope, rules }, hash } = body;
+    let says_who_approves = rules.approvers.is_some() || rules.approvals.is_some() || rules.break_glass;
     let command = GiveEligibility {
         scope: request.scope_ref(
             &scope,
@@ -103,6 +105,10 @@ pub(crate) async fn give(
             requires_proof: rules.requires_proof,
         },
     };
+    if !says_who_approves {
+        let detail = "say who approves: name `approvers`, or choose `break_glass`, or self-service with `approvals: 0`";
+        return Err(Problem::invalid_member(codes::INVALID_VALUE, "rules", detail));
+    }
     let receipt = request.submit(command, hash).await.map_err(|problem| {
         problem.naming_subject(&subject).naming("role", "role", &role).naming(
             "approvers",

@@ -204,7 +204,7 @@ async fn eligible(
         !subjects.is_empty(),
         "no user with a name in the cluster is eligible: run `{}`",
         suggested_command!(
-            "charter request eligibility give group:NAME --role {} --on {}",
+            "charter request eligibility give group:NAME --role {} --on {} --approvers GROUP",
             target.charter_role(),
             target.object
         )

@@ -25,7 +25,7 @@ async fn prepare(site: &Site) -> String {
 }
 
 fn keeper_on(scope: &str) -> Value {
-    json!({"subject": "user:bob", "role": "keeper", "scope": scope})
+    json!({"subject": "user:bob", "role": "keeper", "scope": scope, "rules": {"approvals": 0}})
 }
 
 #[tokio::test]

@@ -403,7 +403,8 @@ async fn directory_stops_a_leaver_who_may_ask_to_be_administrator() {
     let api = Api::populated().await;
     let directory = directory(&api).await;
     let bob = api.user("bob").await;
-    let eligibility = json!({"subject": "user:bob", "role": "administrator", "scope": "global"});
+    let eligibility =
+        json!({"subject": "user:bob", "role": "administrator", "scope": "global", "rules": {"approvals": 0}});
     api.admin("POST", "/eligibilities", eligibility).await.ok(200);
     let at = format!("Users/{}", api.id_of("bob"));
 

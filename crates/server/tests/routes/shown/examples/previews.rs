@@ -26,8 +26,11 @@ async fn grant_for_the_contents_of_a_folder_does_not_decide_on_the_folder_for_a_
 #[tokio::test]
 async fn narrowed_role_is_only_a_loss_for_an_eligible_user() {
     let site = Site::new().await;
-    site.all(&["role create wide -p 'docs.*'", "request eligibility give bob --role wide --on folder:top"])
-        .await;
+    site.all(&[
+        "role create wide -p 'docs.*'",
+        "request eligibility give bob --self-service --role wide --on folder:top",
+    ])
+    .await;
 
     let printed = site.run("role edit wide --remove 'docs.*' --add docs.doc.read --preview").await;
 
@@ -47,7 +50,7 @@ async fn eligibility_counts_only_for_users_whom_no_ceiling_shuts_out() {
         "user create eli",
         "group create cleared",
         "role create reader -p docs.doc.read",
-        "request eligibility give group:team --role reader --on folder:top",
+        "request eligibility give group:team --self-service --role reader --on folder:top",
         "ceiling set secret --on folder:top -p docs.doc.read --only cleared --yes",
     ])
     .await;
@@ -64,12 +67,13 @@ async fn change_of_rules_alone_is_previewed() {
     let site = Site::new().await;
     site.all(&[
         "role create reader -p docs.doc.read",
-        "request eligibility give bob --role reader --on folder:top",
+        "request eligibility give bob --self-service --role reader --on folder:top",
     ])
     .await;
 
-    let printed =
-        site.run("request eligibility give bob --role reader --on folder:top --max 3h --preview").await;
+    let printed = site
+        .run("request eligibility give bob --self-service --role reader --on folder:top --max 3h --preview")
+        .await;
 
     assert_has(
         &printed,
