@@ -75,7 +75,7 @@ pub enum DecisionReason {
     NotSet,
     /// The user is not active, or does not exist.
     InactiveSubject,
-    /// The permission is not in the catalog.
+    /// The permission is not in the catalog. In a batch: it is platform-wide, and was asked on an object.
     UnknownPermission,
     /// The caller has the permission, but the token of this request does not allow it.
     TokenTooNarrow,
@@ -150,6 +150,9 @@ pub struct ShortCheckBatchResponse {
     /// The places of the checks whose `parent` is not the parent that Charter has for their object.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub differing_parents: Vec<u64>,
+    /// The places of the checks that are denied because they ask a platform-wide permission on an object.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub does_not_apply: Vec<u64>,
     /// The policy version that all checks were evaluated at.
     #[schema(value_type = u64)]
     pub policy_version: Offset,

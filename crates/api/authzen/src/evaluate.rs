@@ -79,7 +79,7 @@ fn evaluate_question(
         return Err(Problem::no_such("subject type", &subject.kind).with_field("subject"));
     }
     let key = names::permission(request, &resource.kind, &action.name).ok_or_else(unknown_action)?;
-    views::require_in_catalog(request, &key, "action")?;
+    views::require_for_objects(request, &key, "action")?;
     if let Some(parent) = resource.parent() {
         let object = ObjectReference { object_type: &resource.kind, name: &resource.id };
         let checked =

@@ -107,7 +107,7 @@ fn who_can(
     let key = names::permission(request, &resource.kind, &action.name);
     let key =
         key.filter(|_| names::is_user(&request.app.config, &subject.kind)).ok_or_else(Problem::not_found)?;
-    views::require_in_catalog(request, &key, "action")?;
+    views::require_for_objects(request, &key, "action")?;
     let mut found = request.policy.who_can(&key, scope, request.now, page.page());
     if !request.caller.token_allows(&key) {
         // The permissions of the caller's token don't allow the key. An evaluation would deny the caller, so they are
@@ -141,7 +141,7 @@ fn allowed_resources(
     let key = names::permission(request, &resource.kind, &action.name);
     let key =
         key.filter(|_| names::is_user(&request.app.config, &subject.kind)).ok_or_else(Problem::not_found)?;
-    views::require_in_catalog(request, &key, "action")?;
+    views::require_for_objects(request, &key, "action")?;
     let object_type = &request.object_type(&resource.kind).ok_or_else(Problem::not_found)?.definition.name;
     let found =
         views::allowed_objects(request, &question_subject, &key, object_type.as_str(), &search_page.page);

@@ -49,6 +49,12 @@ fn exit_of(refusal: &Refusal) -> Exit {
         StatusCode::UNAUTHORIZED if refusal.needs_fresh_proof() => Exit::Denied,
         StatusCode::UNAUTHORIZED => Exit::NotAuthenticated,
         StatusCode::FORBIDDEN => Exit::Denied,
+        // A script must take a question that does not apply for a no.
+        _ if refusal.code() == Some("type_mismatch")
+            && refusal.problem.get("field").is_some_and(|field| field == "permission") =>
+        {
+            Exit::Denied
+        }
         StatusCode::CONFLICT | StatusCode::PRECONDITION_FAILED | StatusCode::PRECONDITION_REQUIRED => {
             Exit::Conflict
         }

@@ -98,6 +98,28 @@ pub fn require_in_catalog(
     Err(Problem::from(AccessError::UnknownPermission(key.clone())).with_field(field))
 }
 
+/// Requires that a permission key is in the catalog, and can be asked on objects. An owner's wildcard would match a
+/// platform-wide permission too, and give a yes that means nothing.
+///
+/// # Errors
+/// 422 for an unknown key, and for a platform-wide permission.
+pub fn require_for_objects(
+    request: &AuthenticatedRequest,
+    key: &PermissionKey,
+    field: &str,
+) -> Result<(), Problem> {
+    require_in_catalog(request, key, field)?;
+    if !is_platform_wide(request, key) {
+        return Ok(());
+    }
+    let detail = format!("`{key}` is a platform-wide permission: ask for it without an object");
+    Err(Problem::invalid_member(Code::TypeMismatch, field, detail))
+}
+
+fn is_platform_wide(request: &AuthenticatedRequest, key: &PermissionKey) -> bool {
+    request.policy.permission(key.as_str()).is_some_and(|known| known.object_types.is_empty())
+}
+
 /// Resolves the object type that a question names in its member `type`.
 ///
 /// # Errors
@@ -238,22 +260,23 @@ impl<'a> Questions<'a> {
     /// `permission`, `object` and `user`.
     ///
     /// # Errors
-    /// 422 for an unknown key. 404 for an object that does not exist or that the caller may not know. 403 if the caller
-    /// may not read decisions about this user. Callers who ask about themselves may know an object if the decision is
-    /// allow.
+    /// 422 for an unknown key, or a platform-wide key on an object. 404 for an object that does not exist or that the
+    /// caller may not know. 403 if the caller may not read decisions about this user. Callers who ask about themselves
+    /// may know an object if the decision is allow.
     pub fn evaluate(
         &self,
         permission: &PermissionKey,
         object: Option<&str>,
     ) -> Result<(QuestionSubject, Scope, Decision), Problem> {
-        // An application can't ask about the platform, whichever permission it names.
-        if object.is_some() || self.request.reaches(Scope::Global) {
-            require_in_catalog(self.request, permission, "permission")?;
-        }
         let Some(text) = object else {
+            // An application can't ask about the platform, whichever permission it names.
+            if self.request.reaches(Scope::Global) {
+                require_in_catalog(self.request, permission, "permission")?;
+            }
             let subject = self.subject_at(Scope::Global)?;
             return Ok((subject, Scope::Global, self.check_and_record(permission, Scope::Global)));
         };
+        require_for_objects(self.request, permission, "permission")?;
         let id = question_object(self.request, text, "object")
             .map_err(|problem| self.with_likely_cause(problem))?;
         let (subject, decision) = self
@@ -374,7 +397,7 @@ pub fn decision_for_stranger(
     }
 }
 
-/// Returns the state of each permission that a user has at a scope.
+/// Returns the state of each permission that a user has at a scope. An object has no platform-wide permissions.
 ///
 /// # Errors
 /// As [`Questions::evaluate`]. Callers who ask about themselves may know an object if they have any permission on it.
@@ -401,6 +424,7 @@ pub fn effective(
     if !may_know {
         return Err(hidden());
     }
+    entries.retain(|entry| scope == Scope::Global || !is_platform_wide(request, &entry.key));
     for entry in &mut entries {
         if !subject.may_see_accounts && entry.decision.because == DecisionReason::InactiveSubject {
             entry.decision = decision_for_stranger(request, &entry.key, scope);

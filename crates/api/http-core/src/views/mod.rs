@@ -17,7 +17,7 @@ pub use decisions::{
 pub use deprecations::deprecation_warnings;
 pub use evaluate::{
     Checked, QuestionSubject, Questions, decision_for_stranger, decision_without_token, effective,
-    question_object, question_subject, question_type, require_in_catalog,
+    question_object, question_subject, question_type, require_for_objects, require_in_catalog,
 };
 pub use folders::Folders;
 pub use lists::{

@@ -80,7 +80,7 @@ fn find<'a>(
     request: &'a AuthenticatedRequest,
     question: &dto::AllowedObjectsRequest,
 ) -> Result<Found<'a>, Problem> {
-    views::require_in_catalog(request, &question.permission, "permission")?;
+    views::require_for_objects(request, &question.permission, "permission")?;
     let of = views::question_type(request, &question.object_type)?;
     let subject = views::question_subject(request, question.user.as_deref(), request.widest_scope())?;
     let filter = [&format!("{:?}", subject.user), question.permission.as_str(), of.as_str()];

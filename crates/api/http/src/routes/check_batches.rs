@@ -18,7 +18,8 @@ const BATCH_CHECKS_MAX: usize = 1_000;
 /// Checks several permissions of a user at the same policy version.
 ///
 /// If one of the checks is invalid, the whole request is refused. So it is for an unknown object, unless
-/// `deny_unknown_objects` is set. An unknown type is refused then too.
+/// `deny_unknown_objects` is set. An unknown type is refused then too. A check of a platform-wide permission on an
+/// object is denied with `does_not_apply`, and the other checks are answered.
 #[describe(operation_id = "check_batch", tag = "questions",
     request_body = dto::CheckBatchWithParents,
     responses((status = 200, description = "The decisions, in the order of the checks",
@@ -27,8 +28,12 @@ pub(crate) async fn decisions(request: AuthenticatedRequest, body: JsonBytes) ->
     answer(&request, &body, |batch, questions| {
         let results = batch.checks.iter().enumerate().map(|(index, item)| {
             Ok(match evaluate(&request, questions, batch, index, item)? {
-                Some(checked) => questions.response_to(&checked, item.permission),
-                None => unknown_object(&request),
+                Row::Checked(checked) => questions.response_to(&checked, item.permission),
+                Row::UnknownObject => denial(&request, dto::DecisionReason::UnknownObject),
+                Row::DoesNotApply => dto::Decision {
+                    does_not_apply: true,
+                    ..denial(&request, dto::DecisionReason::UnknownPermission)
+                },
             })
         });
         batch_json(results, request.policy.version())
@@ -50,21 +55,24 @@ pub(crate) async fn short(
         let mut unknown_objects = Vec::new();
         let mut unregistered_objects = Vec::new();
         let mut differing_parents = Vec::new();
+        let mut does_not_apply = Vec::new();
         for (index, item) in batch.checks.iter().enumerate() {
             let evaluated = evaluate(&request, questions, batch, index, item)?;
             match &evaluated {
-                None => unknown_objects.push(index as u64),
-                Some(checked) if checked.is_unregistered() => unregistered_objects.push(index as u64),
-                Some(checked) if checked.parent_differs => differing_parents.push(index as u64),
-                Some(_) => {}
+                Row::UnknownObject => unknown_objects.push(index as u64),
+                Row::DoesNotApply => does_not_apply.push(index as u64),
+                Row::Checked(checked) if checked.is_unregistered() => unregistered_objects.push(index as u64),
+                Row::Checked(checked) if checked.parent_differs => differing_parents.push(index as u64),
+                Row::Checked(_) => {}
             }
-            allowed.push(evaluated.is_some_and(|checked| checked.decision.allowed()));
+            allowed.push(matches!(evaluated, Row::Checked(checked) if checked.decision.allowed()));
         }
         Ok(dto::ShortCheckBatchResponse {
             allowed,
             unknown_objects,
             unregistered_objects,
             differing_parents,
+            does_not_apply,
             policy_version: request.policy.version(),
         })
     })
@@ -94,14 +102,22 @@ fn answer<T>(
     Ok(ApiResponse::ok(request.policy.version(), decide(&batch, &questions)?))
 }
 
-/// Returns `None` for an object that does not exist or that the caller may not know, if the batch accepts those.
+/// What became of one check.
+enum Row {
+    Checked(Checked),
+    /// The object does not exist or the caller may not know it, and the batch accepts that.
+    UnknownObject,
+    /// The permission is platform-wide, and was asked on an object.
+    DoesNotApply,
+}
+
 fn evaluate(
     request: &AuthenticatedRequest,
     questions: &Questions<'_>,
     batch: &Batch<'_>,
     index: usize,
     item: &Check<'_>,
-) -> Result<Option<Checked>, Problem> {
+) -> Result<Row, Problem> {
     let is_unknown_object = |problem: &Problem| {
         problem.code() == "not_found" && matches!(problem.field(), Some("object" | "parent"))
     };
@@ -112,7 +128,8 @@ fn evaluate(
         questions.remember(item.permission, item.object, &result);
     }
     match result {
-        Ok(checked) => Ok(Some(checked)),
+        Ok(checked) => Ok(Row::Checked(checked)),
+        Err(problem) if problem.error_code() == Code::TypeMismatch.error_code() => Ok(Row::DoesNotApply),
         Err(problem) if !refuses_batch(&problem) => {
             if index == 0 {
                 request.remember_refusal(request.authenticated.user, &problem);
@@ -120,17 +137,17 @@ fn evaluate(
             // No object of a mistyped type will ever be mirrored, so that must not read as a denial.
             let object_type = item.object.iter().flat_map(|text| text.split(':')).next().unwrap_or_default();
             let known = views::question_type(request, object_type);
-            known.map(|_| None).map_err(|problem| in_batch(problem.with_field("object"), index))
+            known.map(|_| Row::UnknownObject).map_err(|problem| in_batch(problem.with_field("object"), index))
         }
         Err(problem) => Err(in_batch(problem, index)),
     }
 }
 
-fn unknown_object(request: &AuthenticatedRequest) -> dto::Decision {
+fn denial(request: &AuthenticatedRequest, reason_code: dto::DecisionReason) -> dto::Decision {
     dto::Decision {
         allowed: false,
         verdict: dto::Verdict::Deny,
-        reason_code: dto::DecisionReason::UnknownObject,
+        reason_code,
         scope: None,
         subject: None,
         grants: Vec::new(),

@@ -86,8 +86,8 @@ pub(crate) async fn explain(
 
 /// Returns the state of every permission for a user on a scope.
 ///
-/// Each permission of the catalog is allowed, denied, or not set. With `details=true` it has its description, and
-/// callers learn which permissions they can ask for.
+/// Each permission of the catalog is allowed, denied, or not set. On an object, the platform-wide permissions are left
+/// out. With `details=true` each has its description, and callers learn which permissions they can ask for.
 #[describe(operation_id = "effective", tag = "questions",
     request_body = dto::EffectiveRequest,
     responses((status = 200, description = "All permissions of the catalog with their state",
@@ -133,7 +133,10 @@ pub(crate) async fn who_can(
     body: Body<dto::WhoCanRequest>,
 ) -> ApiResult<dto::WhoCanResponse> {
     let question = body.value;
-    views::require_in_catalog(&request, &question.permission, "permission")?;
+    match question.object {
+        None => views::require_in_catalog(&request, &question.permission, "permission")?,
+        Some(_) => views::require_for_objects(&request, &question.permission, "permission")?,
+    }
     let scope = match &question.object {
         None => Scope::Global,
         Some(text) => request.object_ref(text, "object", &RequiredPermission::None).map(Scope::Object)?,

@@ -32,7 +32,7 @@ pub(crate) async fn filter(
     body: Body<dto::ContainerFilterRequest>,
 ) -> ApiResult<dto::FilterResponse> {
     let mut question = body.value;
-    views::require_in_catalog(&request, &question.permission, "permission")?;
+    views::require_for_objects(&request, &question.permission, "permission")?;
     let object_type = views::question_type(&request, &question.object_type)?;
     question.object_type = object_type.to_string();
     let find_folder = |text| request.object_ref(text, "within", &RequiredPermission::None);

@@ -1,5 +1,6 @@
 //! With the settings that `charter serve` has by default, no thief, leaver or namesake gets in.
 
+mod answers;
 mod issued_tokens;
 mod linked_people;
 

@@ -1,7 +1,7 @@
 //! Checks that name the parent of their object. A caller learns about an unregistered object what they would learn if
 //! the object were registered there without grants.
 
-use super::{QuestionSubject, Questions, as_caller_may_know, question_type, require_in_catalog};
+use super::{QuestionSubject, Questions, as_caller_may_know, question_type, require_for_objects};
 use crate::{
     attempt::record_once,
     codes::{self, Code},
@@ -53,7 +53,7 @@ impl Questions<'_> {
             let (subject, scope, decision) = self.evaluate(permission, object)?;
             return Ok(Checked::new(subject, scope, decision));
         };
-        require_in_catalog(self.request, permission, "permission")?;
+        require_for_objects(self.request, permission, "permission")?;
         let Some(object) = object else {
             return Err(Problem::invalid_member(codes::INVALID_VALUE, "parent", "needs an `object`"));
         };

@@ -1,0 +1,63 @@
+//! No answer is a yes that means nothing, and no success takes nothing away.
+
+use super::Site;
+use serde_json::{Value, json};
+
+const PLATFORM_WIDE: &str = "core.user.delete";
+const READ: &str = "minecraft.server.read";
+
+/// Returns a site where `bob` owns `server:s2`.
+async fn with_owner() -> Site {
+    let site = Site::new().await;
+    site.user_without_token("bob").await;
+    let transfer = json!({"transfers": [{"object": "server:s2", "owner": "bob"}]});
+    site.admin("POST", "/grants/batch", transfer).await.ok(200);
+    site
+}
+
+#[tokio::test]
+async fn platform_wide_permission_is_refused_on_an_object() {
+    let site = with_owner().await;
+    let on_object = json!({"user": "bob", "permission": PLATFORM_WIDE, "object": "server:s2"});
+    let on_type = json!({"user": "bob", "permission": PLATFORM_WIDE, "type": "server"});
+    for (path, question) in [
+        ("/check", on_object.clone()),
+        (
+            "/check",
+            json!({"user": "ada", "permission": PLATFORM_WIDE, "object": "server:new", "parent": "folder:eu"}),
+        ),
+        ("/explain", on_object),
+        ("/who-can", json!({"permission": PLATFORM_WIDE, "object": "server:s2"})),
+        ("/allowed-objects", on_type.clone()),
+        ("/filter", on_type),
+    ] {
+        let refusal = site.admin("POST", path, question).await.refused(422, "type_mismatch");
+        assert_eq!(refusal.body["field"], "permission", "{path}");
+    }
+    let all = site.admin("POST", "/effective", json!({"user": "bob", "object": "server:s2"})).await.ok(200);
+    assert!(!all.text.contains(PLATFORM_WIDE) && all.text.contains(READ));
+
+    let evaluation = json!({
+        "subject": {"type": "user", "id": "bob"},
+        "action": {"name": PLATFORM_WIDE},
+        "resource": {"type": "server", "id": "s2"},
+    });
+    assert_eq!(site.admin("POST", "/access/v1/evaluation", evaluation).await.ok(200).body["decision"], false);
+}
+
+#[tokio::test]
+async fn batch_refuses_only_the_row_that_does_not_apply() {
+    let site = with_owner().await;
+    let checks = [PLATFORM_WIDE, READ].map(|key| json!({"permission": key, "object": "server:s2"}));
+    let batch = json!({"user": "bob", "checks": checks});
+    let short = site.admin("POST", "/check/batch/short", batch.clone()).await.ok(200).body;
+    assert_eq!([&short["allowed"], &short["does_not_apply"]], [&json!([false, true]), &json!([0])]);
+    let full = site.admin("POST", "/check/batch", batch).await.ok(200).body;
+    let rows: Vec<[&Value; 2]> = full["results"]
+        .as_array()
+        .unwrap()
+        .iter()
+        .map(|it| [&it["allowed"], &it["does_not_apply"]])
+        .collect();
+    assert_eq!(json!(rows), json!([[false, true], [true, null]]));
+}
