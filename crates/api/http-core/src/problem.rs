@@ -445,6 +445,12 @@ impl Problem {
         problem.with_retry_after(seconds)
     }
 
+    pub(crate) fn decision_log_share_used_up(seconds: u64) -> Self {
+        let detail = "you have asked more different questions about yourself than the decision log records in an hour: \
+                      try again after the time in the header `Retry-After`";
+        Self::new(codes::RATE_LIMITED, detail).with_retry_after(seconds)
+    }
+
     fn too_many_attempts(seconds: u64) -> Self {
         let detail = "too many attempts: wait a while, then try again";
         Self::new(codes::TOO_MANY_ATTEMPTS, detail).with_retry_after(seconds)

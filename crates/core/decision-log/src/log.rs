@@ -66,6 +66,12 @@ impl DecisionLog {
         Asker::new(source, caller).filter(|_| self.is_recording())
     }
 
+    /// Returns the time from which a user's own questions are recorded again, if they have used up their share. Until
+    /// then the server refuses their questions, because no check may go unrecorded.
+    pub fn next_share_at(&self, user: UserId, now: Timestamp) -> Option<Timestamp> {
+        self.recording()?.next_share_at(user).filter(|time| now < *time)
+    }
+
     /// Evaluates a caller's own permission as [`AccessControl::is_allowed`] does, and records the decision.
     ///
     /// # Errors

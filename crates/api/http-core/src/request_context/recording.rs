@@ -15,6 +15,13 @@ impl AuthenticatedRequest {
         (!inspects).then_some(asker)
     }
 
+    /// Returns the seconds until the caller may ask about themselves again, if they have used up their share of the
+    /// decision log.
+    pub(crate) fn seconds_until_next_share(&self) -> Option<u64> {
+        let time = self.app.control.decision_log().next_share_at(self.user, self.now)?;
+        Some(time.as_micros().abs_diff(self.now.as_micros()).div_ceil(1_000_000))
+    }
+
     fn present_asker(&self) -> Option<Asker> {
         self.app.control.decision_log().asker(Source::Api, &self.caller).filter(|_| self.as_of.is_none())
     }

@@ -158,6 +158,8 @@ pub struct Questions<'a> {
     reads_all_it_reaches: bool,
     /// Present if the decisions go into the decision log.
     recording: Option<RefCell<CheckSeries<'a>>>,
+    /// Present if the questions are refused, because the decision log has no room for them.
+    seconds_until_next_share: Option<u64>,
 }
 
 impl<'a> Questions<'a> {
@@ -182,6 +184,10 @@ impl<'a> Questions<'a> {
             prepared_read: access.prepare(&request.caller, read_decisions),
             reads_all_it_reaches: is_application && access.allows_everywhere(&request.caller, read_decisions),
             read_decisions,
+            seconds_until_next_share: series
+                .as_ref()
+                .filter(|_| is_caller)
+                .and_then(|_| request.seconds_until_next_share()),
             recording: series.map(RefCell::new),
         }
     }
@@ -189,7 +195,12 @@ impl<'a> Questions<'a> {
     /// Keeps the questions out of the decision log: to ask why a user has access is no use of it.
     #[must_use]
     pub fn unrecorded(self) -> Self {
-        Self { recording: None, ..self }
+        Self { recording: None, seconds_until_next_share: None, ..self }
+    }
+
+    fn require_room_to_record(&self) -> Result<(), Problem> {
+        self.seconds_until_next_share
+            .map_or(Ok(()), |seconds| Err(Problem::decision_log_share_used_up(seconds)))
     }
 
     fn check_and_record(&self, permission: &PermissionKey, scope: Scope) -> Decision {
@@ -220,6 +231,7 @@ impl<'a> Questions<'a> {
     /// Returns the user as a caller who may ask at this scope knows them.
     #[inline]
     fn subject_known_at(&self, scope: Scope) -> Result<QuestionSubject, Problem> {
+        self.require_room_to_record()?;
         if self.subject.user.is_none() {
             self.report_unknown_user()?;
         }

@@ -5,7 +5,7 @@ mod table;
 pub(crate) use table::{BlockCopy, Occurrence, RowKey, Table};
 
 use crate::stored::period::{Period, PeriodId, PeriodState};
-use charter_events::{Head, Timestamp};
+use charter_events::{Head, Timestamp, UserId};
 use std::collections::VecDeque;
 use table::USUAL_ROW_BYTES;
 
@@ -50,6 +50,11 @@ impl Recording {
         } else {
             self.unreported.dropped += 1;
         }
+    }
+
+    /// Returns when the open period ends, if a user has used up their share of it.
+    pub(crate) fn next_share_at(&self, user: UserId) -> Option<Timestamp> {
+        self.open.is_share_used_up(user).then(|| self.open.period.from.saturating_add_micros(PERIOD_MICROS))
     }
 
     /// Begins the next period if the open one is full or over. Returns whether it did.

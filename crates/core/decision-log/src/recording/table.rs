@@ -13,7 +13,8 @@ use foldhash::fast::RandomState;
 use indexmap::{IndexMap, map::Entry};
 use std::{collections::HashMap, ops::Range};
 
-/// Asking about oneself needs no permission, so it must not push the decisions of others out of the log.
+/// Asking about oneself needs no permission, so it must not push the decisions of others out of the log. The requests
+/// that are under way when a user reaches this number are still recorded.
 const OWN_ROWS_MAX: usize = 10_000;
 /// The size of a usual row by `row_bytes_max`. Larger rows fill a table sooner.
 pub(super) const USUAL_ROW_BYTES: usize = 256;
@@ -109,6 +110,10 @@ impl Table {
         self.rows.len() >= self.rows_max || self.bytes_left == 0
     }
 
+    pub(super) fn is_share_used_up(&self, user: UserId) -> bool {
+        self.own_rows.get(&user).is_some_and(|rows| *rows >= OWN_ROWS_MAX)
+    }
+
     /// Returns whether it was counted in a row. Otherwise it is counted as dropped.
     pub(super) fn count(&mut self, occurrence: Occurrence, head: impl FnOnce() -> Head) -> bool {
         let at = occurrence.at;
@@ -147,12 +152,9 @@ impl Table {
         }
         if is_own {
             let own_rows = self.own_rows.entry(question.user).or_default();
-            if *own_rows == OWN_ROWS_MAX {
-                return None;
-            }
             *own_rows += 1;
             if *own_rows == OWN_ROWS_MAX {
-                tracing::warn!(user = %question.user, "the decision log has no more room for this user's own questions");
+                tracing::warn!(user = %question.user, "this user has used up their share of the decision log");
             }
         }
         if self.blocks.last().is_none_or(|block| block.bytes_max + bytes > BLOCK_BYTES_MAX) {

@@ -1,6 +1,7 @@
 //! No answer is a yes that means nothing, and no success takes nothing away.
 
-use super::Site;
+use super::{Site, default_config};
+use crate::support::Api;
 use serde_json::{Value, json};
 
 const PLATFORM_WIDE: &str = "core.user.delete";
@@ -60,4 +61,33 @@ async fn batch_refuses_only_the_row_that_does_not_apply() {
         .map(|it| [&it["allowed"], &it["does_not_apply"]])
         .collect();
     assert_eq!(json!(rows), json!([[false, true], [true, null]]));
+}
+
+#[tokio::test]
+async fn own_check_beyond_the_share_of_the_decision_log_is_refused() {
+    let mut config = default_config();
+    config.decision_log.days = 90;
+    let api = Api::populated_with(config).await;
+    let nina = api.user("nina").await;
+    api.grant("user:nina", &[READ], "folder:eu").await;
+    for batch in 0..10 {
+        let check = |row| json!({"permission": READ, "object": format!("server:{batch}-{row}"), "parent": "folder:eu"});
+        let checks: Vec<Value> = (0..1_000).map(check).collect();
+        api.by(&nina, "POST", "/check/batch/short", json!({"checks": checks})).await.ok(200);
+    }
+
+    let check = json!({"user": "nina", "permission": READ, "object": "server:s1"});
+    for (path, question) in [
+        ("/check", check.clone()),
+        ("/effective", json!({"object": "server:s1"})),
+        ("/filter", json!({"permission": READ, "type": "server"})),
+        ("/allowed-objects", json!({"permission": READ, "type": "server"})),
+    ] {
+        let refusal = api.by(&nina, "POST", path, question).await.refused(429, "rate_limited");
+        assert!(refusal.header("retry-after").parse::<u32>().unwrap() <= 3_600);
+    }
+    assert_eq!(api.admin("POST", "/check", check).await.ok(200).body["allowed"], true);
+    let recorded = api.admin("GET", "/decisions?object=server:s1", Value::Null).await.ok(200);
+    assert_eq!(recorded.ids("items").len(), 1);
+    assert!(!recorded.text.contains("dropped"), "{}", recorded.text);
 }

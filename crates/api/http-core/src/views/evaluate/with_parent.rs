@@ -49,6 +49,8 @@ impl Questions<'_> {
         object: Option<&str>,
         parent: Option<&str>,
     ) -> Result<Checked, Problem> {
+        // This comes first, so that the refusal is the same for a hidden object.
+        self.require_room_to_record()?;
         let Some(parent) = parent else {
             let (subject, scope, decision) = self.evaluate(permission, object)?;
             return Ok(Checked::new(subject, scope, decision));
