@@ -164,13 +164,22 @@ impl App {
 
     /// Reports a change with a text of its own.
     pub(crate) fn report(&self, text: &str, shape: &TableLayout, value: &serde_json::Value) -> Outcome<()> {
-        if self.out.format() == Format::Table {
-            self.out.note(text);
-        } else {
-            self.out.one(shape, value)?;
-        }
+        self.report_without_warnings(text, shape, value)?;
         warnings_of(value).for_each(|warning| self.out.warn(&format!("warning: {warning}")));
         Ok(())
+    }
+
+    pub(crate) fn report_without_warnings(
+        &self,
+        text: &str,
+        shape: &TableLayout,
+        value: &serde_json::Value,
+    ) -> Outcome<()> {
+        if self.out.format() == Format::Table {
+            self.out.note(text);
+            return Ok(());
+        }
+        self.out.one(shape, value)
     }
 
     /// Requires the user to type the name of what will be destroyed, unless `--yes` is given. Fails without a terminal.

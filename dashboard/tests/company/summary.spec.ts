@@ -85,7 +85,7 @@ test("an ordinary day is compared and exported, and warnings come before saving"
   await ada.open("/objects/server/eu-staging-lobbies-1/sharing");
   await ada.follow(/Noah Berg/);
   await ada.set("Type into a server's console", "Denied");
-  await expect(ada.page.locator(".consequences")).toContainText("has no effect");
+  await expect(ada.page.locator(".consequences")).toContainText("still has");
 
   await ada.press("Discard");
   await ada.open("/roles");

@@ -71,6 +71,10 @@ pub struct Grant {
     /// The policy version of the last change. It is also the `ETag`.
     #[schema(value_type = u64)]
     pub changed_at: Offset,
+    /// Present if this is a deny, and a user keeps a permission that it names, because another grant wins. `warnings`
+    /// names those grants. Only in the response to a change.
+    #[serde(default, skip_serializing_if = "crate::common::is_false")]
+    pub leaves_access: bool,
     /// Why the change may not do what the caller expects, as text for people. Only in the response to a change.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub warnings: Vec<String>,

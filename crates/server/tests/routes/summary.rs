@@ -200,7 +200,7 @@ async fn preview_warns_of_a_wildcard_and_of_a_deny_without_effect() {
     api.admin("POST", "/grants", wildcard).await.ok(201);
     let deny =
         json!({"subject": "user:u0", "permissions": [RESTART], "scope": "server:s1", "effect": "deny"});
-    assert!(warnings(&deny).await.contains("has no effect: u0 holds `minecraft.*` platform-wide"));
+    assert!(warnings(&deny).await.contains("u0 still has `minecraft."));
 }
 
 #[tokio::test]

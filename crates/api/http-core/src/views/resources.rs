@@ -178,6 +178,7 @@ fn grant_among(folders: &mut Folders<'_>, view: &GrantView<'_>, names: &UserName
             && as_user(view.subject)
                 .and_then(|user| request.policy.user(user))
                 .is_none_or(|user| user.is_active()),
+        leaves_access: false,
         warnings: Vec::new(),
         owner_grant: view.is_owner_grant,
         escalation_grant: view.expires_at.is_some() && request.policy.is_escalation_grant(view.id),

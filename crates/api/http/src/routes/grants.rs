@@ -1,5 +1,6 @@
 //! The routes for grants.
 
+use crate::views::access::beaten_denies::{self, Examined};
 use crate::views::{self, GrantFilter, lists::filters};
 use charter_api_types as dto;
 use charter_commands::{
@@ -206,7 +207,13 @@ async fn with_warnings(
     {
         of_first.insert(0, overruling);
     }
-    Ok(grants.into_iter().zip(warnings).map(|(grant, warnings)| dto::Grant { warnings, ..grant }).collect())
+    let mut shown = Vec::new();
+    for (grant, further) in grants.into_iter().zip(warnings) {
+        let Examined { leaves_access, mut warnings } = beaten_denies::examine(after, grant.id).await;
+        warnings.extend(further);
+        shown.push(dto::Grant { leaves_access, warnings, ..grant });
+    }
+    Ok(shown)
 }
 
 /// Returns the commands of a batch that change inheritance and owners.

@@ -1,7 +1,7 @@
 //! `charter grant`: manages what is granted to whom, on which scope and until when.
 
 use crate::{
-    app::App,
+    app::{App, warnings_of},
     client::{Client, route},
     cmd::shared::{
         args::{AsOfArgs, ConfirmArgs, LimitArgs},
@@ -11,6 +11,7 @@ use crate::{
         previews::warn_of_gains,
         table_layouts::{GRANT, grant_in_words},
         times::{parse_end, parse_start},
+        values::is_true,
     },
     example::example,
     exit::{Exit, Failure, Outcome},
@@ -178,10 +179,10 @@ pub(crate) async fn run(app: &App, verb: Verb) -> Outcome {
             app.out.one(&GRANT, &grant)?;
         }
         Verb::Allow { subject, role, permissions, conditions } => {
-            issue(app, &client, &subject, role, permissions, Effect::Allow, conditions).await?;
+            return issue(app, &client, &subject, role, permissions, Effect::Allow, conditions).await;
         }
         Verb::Deny { subject, permissions, role: _, conditions } => {
-            issue(app, &client, &subject, None, permissions, Effect::Deny, conditions).await?;
+            return issue(app, &client, &subject, None, permissions, Effect::Deny, conditions).await;
         }
         Verb::Revoke { grant, confirm } => {
             warn_of_gains(app, &client, &route(&["grants", &grant])?).await?;
@@ -201,7 +202,7 @@ async fn issue(
     permissions: Vec<PermissionKey>,
     effect: Effect,
     conditions: ConditionArgs,
-) -> Outcome<()> {
+) -> Outcome {
     let body = GrantCreate {
         subject: subject_name(client, subject).await?,
         role,
@@ -217,12 +218,24 @@ async fn issue(
         warn_of_other_viewers(app, client).await;
     }
     match client.post("/grants", &body).await {
-        Ok(issued) => app.report(&issued_text(&issued.body), &GRANT, &issued.body),
+        Ok(issued) => report_issued(app, &issued.body),
         Err(failure) if body.scope == "global" && failure.field.as_deref() == Some("scope") => {
             Err(failure.hint("`--on OBJECT` says where the grant applies"))
         }
         Err(failure) => Err(with_group_hint(client, subject, failure).await),
     }
+}
+
+/// A deny that leaves the access is saved, but it is no success, so the warnings come first.
+fn report_issued(app: &App, grant: &Value) -> Outcome {
+    if !is_true(grant, "leaves_access") {
+        app.report(&issued_text(grant), &GRANT, grant)?;
+        return Ok(Exit::Done);
+    }
+    app.out.warn("warning: this deny does not take all of the access away");
+    warnings_of(grant).for_each(|warning| app.out.warn(&format!("warning: {warning}")));
+    app.report_without_warnings(&issued_text(grant), &GRANT, grant)?;
+    Ok(Exit::Denied)
 }
 
 /// An application calls its own role `viewer`, but for everyone else that is the name of a built-in role.

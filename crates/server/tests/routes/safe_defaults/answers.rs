@@ -91,3 +91,32 @@ async fn own_check_beyond_the_share_of_the_decision_log_is_refused() {
     assert_eq!(recorded.ids("items").len(), 1);
     assert!(!recorded.text.contains("dropped"), "{}", recorded.text);
 }
+
+#[tokio::test]
+async fn deny_that_leaves_the_access_says_so_first() {
+    let site = Site::new().await;
+    site.user_without_token("bob").await;
+    site.admin("POST", "/groups", json!({"slug": "team"})).await.ok(201);
+    site.admin("PUT", "/groups/team/members/bob", Value::Null).await.ok(204);
+    let on_folder = site.grant("group:team", &[READ], "folder:eu").await;
+    let own = site.grant("user:bob", &[READ], "server:s2").await;
+    let deny = async |subject: &str, scope: &str| {
+        let grant = json!({"subject": subject, "permissions": [READ], "scope": scope, "effect": "deny"});
+        site.admin("POST", "/grants", grant).await.ok(201).body
+    };
+
+    let platform_wide = deny("user:bob", "global").await;
+    assert_eq!(platform_wide["leaves_access"], true);
+    let warnings: Vec<String> = serde_json::from_value(platform_wide["warnings"].clone()).unwrap();
+    let kept = |place: &str, grant: &str| {
+        format!("bob still has `{READ}` on {place}: the grant {grant} wins, because it is nearer")
+    };
+    assert!(warnings[..2].contains(&kept("folder:eu", &on_folder)), "{warnings:?}");
+    assert!(warnings[..2].contains(&kept("server:s2", &own)), "{warnings:?}");
+    assert!(warnings[2].starts_with("to stop a user everywhere, suspend them"), "{warnings:?}");
+
+    let of_group = deny("group:team", "server:s2").await;
+    assert!(of_group["warnings"][0].as_str().unwrap().ends_with("because it is the user's own"));
+    assert_eq!(deny("user:ada", "folder:eu").await["leaves_access"], true);
+    assert_eq!(deny("user:bob", "folder:eu").await["leaves_access"], Value::Null);
+}

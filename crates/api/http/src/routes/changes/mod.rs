@@ -11,7 +11,7 @@ pub(super) use problems::{in_item, named_in};
 pub(super) use results::to_outcome;
 
 use super::objects::object_after;
-use crate::views::access::{leftovers, overruled, unserved};
+use crate::views::access::{beaten_denies, leftovers, overruled, unserved};
 use charter_api_types as dto;
 use charter_commands::{
     ApplyChanges, ApplyGuardedChanges, Command,
@@ -71,6 +71,7 @@ pub(crate) async fn apply(
     let changed = results.get().into_iter().flatten().filter(|it| it.outcome != ItemOutcome::Unchanged);
     let changed: Vec<GrantId> = changed.filter_map(|result| result.id.map(GrantId::new)).collect();
     let mut warnings = Vec::from_iter(overruled::warning(&after, &changed).await);
+    warnings.extend(beaten_denies::warnings(&after, &changed).await);
     warnings.extend(unserved::warnings(&after, &changed).await);
     let all_results = results.get().map(Vec::as_slice).unwrap_or_default();
     warnings.extend(leftovers::of_items(all_results));

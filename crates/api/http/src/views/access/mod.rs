@@ -2,6 +2,7 @@
 
 pub(super) mod access_changes;
 pub(crate) mod allowed_objects_json;
+pub(crate) mod beaten_denies;
 pub mod break_glass;
 pub mod ceiling_warnings;
 pub(crate) mod decision_json;

@@ -2,19 +2,16 @@
 //! caller may read.
 
 use super::{
-    keeper_warnings,
+    beaten_denies, keeper_warnings,
     unserved::{self, UnservedSubject},
 };
-use crate::views::{UserNames, as_user, can_see_grant};
+use crate::views::{as_user, can_see_grant};
 use charter_events::{
-    CorePermission, Effect, Event, GrantId, Pattern, PermissionKey, Scope, Subject, Timestamp, UserId,
-    unicode::transliterated,
+    Effect, Event, GrantId, Pattern, PermissionKey, Scope, Subject, Timestamp, unicode::transliterated,
 };
 use charter_http_core::{budget::run_part, request_context::AuthenticatedRequest};
-use charter_policy::{ContentView, DecisionReason, GrantView, GroupView, Policy};
+use charter_policy::{ContentView, GrantView, GroupView, Policy};
 
-/// How many members of a group are checked for a deny without effect.
-const MEMBERS_CHECKED_MAX: usize = 1_000;
 /// The most warnings of one kind.
 const LISTED_MAX: usize = 5;
 /// The most grants of one preview that are checked.
@@ -60,9 +57,9 @@ pub(crate) async fn for_grants(
 }
 
 async fn for_grant(request: &AuthenticatedRequest, grant: &GrantView<'_>, subject: &str) -> Vec<String> {
-    // A role may have hundreds, and for a permanent allow it only matters whether there is one.
-    let needs_all_keys = grant.expires_at.is_some() || grant.effect == Effect::Deny;
-    let keys = applicable_keys(&request.policy, grant, if needs_all_keys { usize::MAX } else { 1 });
+    // A role may have hundreds, and for a permanent grant it only matters whether there is one.
+    let keys =
+        applicable_keys(&request.policy, grant, if grant.expires_at.is_some() { usize::MAX } else { 1 });
     let mut warnings = Vec::from_iter(
         keys.is_empty().then(|| "the grant gives nothing: no permission of the role applies here".to_owned()),
     );
@@ -72,10 +69,6 @@ async fn for_grant(request: &AuthenticatedRequest, grant: &GrantView<'_>, subjec
     warnings.extend(subject.strip_prefix("group:").and_then(|slug| renamed_group(request, slug)));
     if let (Subject::User(user), Effect::Allow) = (grant.subject, grant.effect) {
         warnings.extend(keeper_warnings::for_service(request, user).await);
-    }
-    if grant.effect == Effect::Deny && request.has_core_permission(CorePermission::DecisionRead, grant.scope)
-    {
-        warnings.extend(deny_without_effect(request, grant, &keys).await);
     }
     if request.policy.deny_trusts_managers(grant) {
         warnings.push("the group's managers can free a member from this deny by removing them".to_owned());
@@ -104,6 +97,7 @@ pub async fn for_preview(after: &AuthenticatedRequest, events: &[Event]) -> Vec<
     let checked: Vec<GrantId> = grants.iter().take(PREVIEWED_GRANTS_MAX).map(|grant| grant.id).collect();
     let of_each = for_grants(after, &checked, "").await;
     for (grant, of_grant) in grants.iter().zip(of_each) {
+        warnings.extend(beaten_denies::examine(after, grant.id).await.warnings);
         warnings.extend(wildcard_beats_denies(&after.policy, grant));
         warnings.extend(of_grant);
     }
@@ -130,7 +124,11 @@ fn wildcard_beats_denies(policy: &Policy, grant: &GrantView<'_>) -> Option<Strin
 }
 
 /// Returns up to `limit` permissions of a grant that apply to its scope, in order.
-fn applicable_keys<'a>(policy: &'a Policy, grant: &GrantView<'_>, limit: usize) -> Vec<&'a PermissionKey> {
+pub(super) fn applicable_keys<'a>(
+    policy: &'a Policy,
+    grant: &GrantView<'_>,
+    limit: usize,
+) -> Vec<&'a PermissionKey> {
     let applies = |key: &&PermissionKey| policy.permission_applies(key, grant.scope);
     let mut keys: Vec<&PermissionKey> = match &grant.content {
         ContentView::Keys(named) => {
@@ -193,67 +191,5 @@ fn renamed_group(request: &AuthenticatedRequest, slug: &str) -> Option<String> {
     Some(format!(
         "`group:{slug}` is \"{}\"; the group \"{}\" is `group:{}`",
         group.name, other.name, other.slug
-    ))
-}
-
-async fn deny_without_effect(
-    request: &AuthenticatedRequest,
-    deny: &GrantView<'_>,
-    keys: &[&PermissionKey],
-) -> Vec<String> {
-    let policy = &request.policy;
-    let users: Vec<UserId> = match deny.subject {
-        Subject::User(user) => vec![user],
-        Subject::Group(group) => policy.members(group).take(MEMBERS_CHECKED_MAX).collect(),
-    };
-    let unaffected =
-        |user: UserId| keys.iter().find_map(|key| Some((user, *key, what_beats(request, deny, user, key)?)));
-    let found: Vec<_> = users.into_iter().filter_map(unaffected).collect();
-    let may_know_members = !matches!(deny.subject, Subject::Group(group) if !request.reads_group(group));
-    let listed = if may_know_members { LISTED_MAX } else { 0 };
-    let names = UserNames::of(request, found.iter().take(listed).map(|(user, ..)| *user)).await;
-    let mut warnings: Vec<_> = found
-        .iter()
-        .take(listed)
-        .map(|(user, key, cause)| {
-            let name = names.user(*user).to_string();
-            format!("denying `{key}` has no effect: {name} {cause}")
-        })
-        .collect();
-    if found.len() > listed {
-        warnings.push(format!("the deny has no effect on {} of the group's members", found.len()));
-    }
-    if matches!(deny.subject, Subject::Group(group) if policy.members(group).nth(MEMBERS_CHECKED_MAX).is_some())
-    {
-        warnings.insert(
-            0,
-            format!("the deny's effect was checked only for the first {MEMBERS_CHECKED_MAX} members"),
-        );
-    }
-    warnings
-}
-
-/// Says what lets a user keep a permission in spite of a deny.
-fn what_beats(
-    request: &AuthenticatedRequest,
-    deny: &GrantView<'_>,
-    user: UserId,
-    key: &PermissionKey,
-) -> Option<String> {
-    let policy = &request.policy;
-    let decision =
-        policy.check(user, key, deny.scope, deny.not_before.unwrap_or(request.now).max(request.now));
-    if decision.because != DecisionReason::Administrator {
-        return (decision.allowed() && deny.reach.reaches(0, true))
-            .then(|| "has their own allow here, which beats a group's deny".to_owned());
-    }
-    let wildcard = || {
-        let grant = policy.grant(*decision.grants.first()?).filter(|grant| can_see_grant(request, grant))?;
-        let ContentView::Role(role) = grant.content else { return None };
-        policy.role(role)?.permissions.iter().find(|item| item.is_wildcard() && item.matches(key))
-    };
-    Some(format!(
-        "holds {} platform-wide",
-        wildcard().map_or_else(|| "a wildcard".to_owned(), |item| format!("`{item}`"))
     ))
 }
