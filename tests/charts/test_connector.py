@@ -105,7 +105,8 @@ def test_connectors_mirror_an_escalation_and_one_takes_over(node: Node) -> None:
     run("charter", "login", "alice", variables=alice)
     run(PROGRAMS / "kubectl-escalate", *ESCALATE, variables=alice)
 
-    monitor = only("PodMonitor", render(CONNECTOR_CHART, values | {"monitoring": {"podMonitor": {"enabled": True}}}))
+    monitored = {"monitoring": {"podMonitor": {"enabled": True}}, "networkPolicy": {"from": [{"podSelector": {}}]}}
+    monitor = only("PodMonitor", render(CONNECTOR_CHART, values | monitored))
     [endpoint] = monitor["spec"]["podMetricsEndpoints"]
     assert endpoint["honorLabels"]
     metrics = {pod: pod.request(endpoint).read().decode() for pod in connectors}

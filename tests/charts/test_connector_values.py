@@ -139,3 +139,10 @@ def test_each_alert_fires_for_its_cause_alone(tmp_path: Path) -> None:
     (tmp_path / "rules.yaml").write_text(json.dumps(rules["spec"]))
     (tmp_path / "cases.yaml").write_text(json.dumps({"rule_files": ["rules.yaml"], "tests": cases}))
     run("promtool", "test", "rules", tmp_path / "cases.yaml")
+
+
+def test_only_named_peers_read_the_metrics() -> None:
+    assert "ingress" not in only("NetworkPolicy", rendered(SMALLEST))["spec"]
+    peers = [{"namespaceSelector": {"matchLabels": {"name": "monitoring"}}}]
+    allowed = only("NetworkPolicy", rendered(SMALLEST, networkPolicy={"from": peers}))["spec"]["ingress"]
+    assert allowed == [{"ports": [{"port": 8080}], "from": peers}]

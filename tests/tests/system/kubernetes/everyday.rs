@@ -81,10 +81,8 @@ async fn new_namespace_is_offered_by_its_label() {
 #[tokio::test]
 #[ignore = "needs Kubernetes: make test SUITE=kubernetes"]
 async fn cluster_wide_roles_are_usable_and_nothing_lasts() {
-    let settings = format!(
-        "{}during_outages: keep_access\n",
-        SETTINGS.replace("[cluster-admin]", "[cluster-admin, admin]")
-    );
+    let settings =
+        SETTINGS.replace("[cluster-admin]", "[cluster-admin, admin]").replace("end_access", "keep_access");
     let fixture = Fixture::start_with(&settings).await;
     for scope in ["cluster:prod", "namespace:prod/payments"] {
         fixture.ok(

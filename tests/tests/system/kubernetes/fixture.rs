@@ -11,8 +11,8 @@ use std::{
 };
 
 pub(super) const LEASE: Duration = Duration::from_secs(10);
-pub(super) const SETTINGS: &str =
-    "cluster: prod\nlease: 10s\ncluster_roles: [cluster-admin]\nnamespaces: {payments: [edit, admin]}\n";
+pub(super) const SETTINGS: &str = "cluster: prod\nduring_outages: end_access\nlease: 10s\n\
+    cluster_roles: [cluster-admin]\nnamespaces: {payments: [edit, admin]}\n";
 /// The role and the scope of both escalations.
 pub(super) const TARGETS: [(&str, &str); 2] =
     [("kubernetes-edit", "namespace:prod/payments"), ("kubernetes-cluster-admin", "cluster:prod")];

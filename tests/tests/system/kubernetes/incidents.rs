@@ -1,4 +1,4 @@
-//! With `during_outages: keep_access`: access lasts until its end and no longer, whatever is down, and users can begin.
+//! With the default for outages: access lasts until its end and no longer, whatever is down, and users can begin.
 
 use super::{fixture::Fixture, site::printed_end};
 use charter_test_services::{free_port, signal};
@@ -10,7 +10,6 @@ use std::{
 /// The lease would end access in every outage here, if it counted.
 pub(super) const SETTINGS: &str = "
 cluster: prod
-during_outages: keep_access
 lease: 6s
 cluster_roles: [cluster-admin]
 namespaces: {payments: [edit]}
@@ -133,8 +132,12 @@ async fn revocation_says_whether_the_cluster_has_confirmed_it() {
     assert_eq!(fixture.access().await, [false, true]);
 
     fixture.connector = None;
-    let printed = fixture.ok("admin", &revoke(&fixture.extend(&ids[1..], 60).await[0]));
-    assert!(printed.contains("the cluster has not confirmed"), "{printed}");
+    let unconfirmed = revoke(&fixture.extend(&ids[1..], 60).await[0]);
+    let printed = fixture.ok("admin", &format!("{unconfirmed} || echo exit code $?"));
+    assert!(
+        printed.contains("the cluster has not confirmed") && printed.contains("exit code 3"),
+        "{printed}"
+    );
     assert!(fixture.ok("alice", "kubectl escalate status").contains("yes, but Charter does not list it"));
     assert_eq!(fixture.access().await, [false, true]);
     fixture.start_connector(&[]);

@@ -232,8 +232,8 @@ pub(crate) async fn run(app: &App, args: Args) -> Outcome {
         Verb::Review(IdArg { id }) => act(app, client, id, "review").await?,
         Verb::Activate(own) => act(app, client, own.find(client, &["approved"]).await?, "activate").await?,
         Verb::Revoke(own) => {
-            revoke(app, client, "Escalation", own.find(client, &["active", "approved", "pending"]).await?)
-                .await?
+            let id = own.find(client, &["active", "approved", "pending"]).await?;
+            return revoke(app, client, "Escalation", id).await;
         }
         Verb::Extend { own, request: args } => {
             return request(
@@ -334,20 +334,20 @@ async fn send_action(app: &App, client: &Client, id: Uuid, action: &str) -> Outc
     client.post(&route(&["escalations", &id.to_string(), action])?, &reason).await
 }
 
-pub(super) async fn revoke(app: &App, client: &Client, noun: &str, id: Uuid) -> Outcome<()> {
+pub(super) async fn revoke(app: &App, client: &Client, noun: &str, id: Uuid) -> Outcome {
     let revoked = send_action(app, client, id, "revoke").await?;
     if revoked.parse::<Escalation>()?.end_confirmed != Some(false) {
-        return report_as(app, noun, &revoked);
+        return report_as(app, noun, &revoked).map(|()| Exit::Done);
     }
     if let Ok(confirmed) = tokio::time::timeout(CONFIRMATION_WAIT, confirmation(client, id)).await {
-        return report_as(app, noun, &confirmed);
+        return report_as(app, noun, &confirmed).map(|()| Exit::Done);
     }
     report_as(app, noun, &revoked)?;
     app.out.warn("warning: the cluster has not confirmed, so access there may last until its original end");
     app.out.warn(
         "An administrator of the cluster can delete the binding. `charter escalate ls` shows it meanwhile.",
     );
-    Ok(())
+    Ok(Exit::Denied)
 }
 
 /// The revocation has succeeded, so a read that fails is no failure of the command.

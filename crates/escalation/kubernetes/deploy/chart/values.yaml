@@ -36,7 +36,7 @@ ipv6: false
 # A policy sees the port behind a Service, not that of the Service. An empty list of peers stands for all.
 networkPolicy:
   enabled: true
-  # the peers that may read the metrics, which name users
+  # the peers that may read the metrics, which name users. Without any, no pod can read them.
   from: []
   apiServer:
     ports: [443, 6443, 8443]

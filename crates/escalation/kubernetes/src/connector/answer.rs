@@ -28,14 +28,12 @@ impl Answer {
         desired::require_sight(charter, &round.settings).await?;
         round.settings.selected = namespaces::select(round, outcome).await?;
         let settings = &round.settings;
-        // Records of direct escalations can outlast the setting.
         let can_report = charter.has_permission(REPORT_PERMISSION, &settings.object(None)).await?;
         let mut answer = Self { can_report, ..Self::default() };
-        let confirms = can_report && settings.reports_to_charter();
-        if confirms {
+        if can_report {
             // These are read first, so that none of them, and none that they continue, is among the active ones.
             answer.unconfirmed = charter.escalations(settings, "state=unconfirmed").await?;
-        } else if settings.reports_to_charter() {
+        } else {
             let problem = format!("its token lacks {REPORT_PERMISSION}: run `charter-kubernetes register`");
             outcome.note_problem("reports", problem);
         }
@@ -47,7 +45,7 @@ impl Answer {
             active.extract_if(.., |escalation| round.previous.ended.contains(&escalation.id)).collect();
         answer.live = desired::confirm(charter, &round.settings, &active).await?;
         answer.live.refused.extend(ended.iter().map(|escalation| (escalation.id, ENDED_HERE.to_owned())));
-        if confirms {
+        if can_report {
             answer.unconfirmed.extend(ended);
         }
         Ok(answer)

@@ -35,9 +35,7 @@ pub(crate) async fn register(charter: &Charter, settings: &Settings) -> anyhow::
     )
     .await?;
     grant(&[CorePermission::GroupRead.as_str(), CorePermission::UserRead.as_str()], "global").await?;
-    if settings.reports_to_charter() {
-        grant(&[REPORT_PERMISSION], &settings.folder()).await?;
-    }
+    grant(&[REPORT_PERMISSION], &settings.folder()).await?;
     for group in settings.namespace_groups.keys() {
         grant(&["kubernetes.namespace.create", "kubernetes.namespace.read"], &settings.group_folder(group))
             .await?;

@@ -170,12 +170,7 @@ impl Settings {
     }
 
     pub(crate) fn keeps_access(&self) -> bool {
-        self.during_outages == Some(DuringOutages::KeepAccess)
-    }
-
-    /// Reports are events that stop an earlier follower, so a file without any of these settings leads to none.
-    pub(crate) fn reports_to_charter(&self) -> bool {
-        self.during_outages.is_some() || self.direct.is_some() || !self.namespace_groups.is_empty()
+        self.during_outages != Some(DuringOutages::EndAccess)
     }
 
     pub(crate) fn readers(&self) -> Vec<String> {

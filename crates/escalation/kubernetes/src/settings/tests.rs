@@ -41,7 +41,10 @@ fn wrong_settings_are_refused_with_their_cause() {
             "namespace_groups: {a: {labels: {a: 'b,c'}, roles: [view]}}",
             "`b,c` is not a valid part of a label",
         ),
-        ("cluster_roles: [view]\ncluster_wide: binding", "needs `during_outages: keep_access`"),
+        (
+            "cluster_roles: [view]\ncluster_wide: binding\nduring_outages: end_access",
+            "needs `during_outages: keep_access`",
+        ),
         ("during_outages: keep", "unknown variant `keep`"),
         ("standalone: true\ncluster_roles: [view]", "move the roles below `direct`"),
         ("direct: {cluster_roles: [view]}", "`direct` needs `users` or `groups`"),
@@ -69,5 +72,5 @@ fn cluster_gets_no_member_that_the_file_does_not_use() {
         "cluster_roles": ["view"], "namespaces": {}, "deployment": null,
     });
     assert_eq!(serde_json::to_value(&settings).unwrap(), expected);
-    assert!(!settings.keeps_access() && !settings.reports_to_charter());
+    assert!(settings.keeps_access());
 }

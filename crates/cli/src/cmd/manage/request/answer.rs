@@ -113,10 +113,10 @@ pub(super) async fn decline(app: &App, client: &Client, id: &str) -> Outcome<()>
     app.report_change("Request", "declined", &REQUEST, &response.body)
 }
 
-pub(super) async fn withdraw(app: &App, client: &Client, id: &str) -> Outcome<()> {
+pub(super) async fn withdraw(app: &App, client: &Client, id: &str) -> Outcome {
     if let Request::ByEligibility(response) = Request::find(client, id).await? {
         return escalate::revoke(app, client, "Request", response.parse::<Escalation>()?.id).await;
     }
     let response = client.send(Method::POST, &route(&["access-requests", id, "withdraw"])?).await?;
-    app.report_change("Request", "withdrawn", &REQUEST, &response.body)
+    app.report_change("Request", "withdrawn", &REQUEST, &response.body).map(|()| Exit::Done)
 }

@@ -93,7 +93,7 @@ pub(crate) async fn run(app: &App, verb: Verb) -> Outcome {
         Verb::Show { id } => answer::show(app, &client, &id).await?,
         Verb::Approve(approval) => answer::approve(app, client, approval).await?,
         Verb::Decline { id } => answer::decline(app, &client, &id).await?,
-        Verb::Withdraw { id } => answer::withdraw(app, &client, &id).await?,
+        Verb::Withdraw { id } => return answer::withdraw(app, &client, &id).await,
     }
     Ok(Exit::Done)
 }

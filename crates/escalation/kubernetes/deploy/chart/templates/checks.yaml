@@ -79,3 +79,7 @@
   {{- end }}
   {{- $_ := set $roleOfAccount $account $role }}
 {{- end }}
+
+{{- if and .Values.monitoring.podMonitor.enabled .Values.networkPolicy.enabled (not .Values.networkPolicy.from) }}
+  {{- fail "the metrics name users: allow your Prometheus to read them in `networkPolicy.from`" }}
+{{- end }}

@@ -16,11 +16,11 @@ kind: NetworkPolicy
 spec:
   podSelector: {{ include "connector.selector" . }}
   policyTypes: [Ingress, Egress]
+  {{- with $policy.from }}
   ingress:
     - ports: [{port: 8080}]
-      {{- with $policy.from }}
       from: {{ toJson . }}
-      {{- end }}
+  {{- end }}
   egress:
     - ports: [{port: 53, protocol: UDP}, {port: 53, protocol: TCP}]
     {{- if not $policy.cilium }}
