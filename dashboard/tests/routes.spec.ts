@@ -21,6 +21,7 @@ const UNUSED: [reason: string, routes: RegExp][] = [
   ["components are built and deployed by jobs, with the command line", /^POST \/api\/v1\/apps\/.*\/deploy$/],
   ["an operator confirms a clock on its host, with the command line", /^POST \/api\/v1\/clock\//],
   ["an operator replaces keys with the command line", /^POST \/api\/v1\/keys\//],
+  ["files are imported with the command line", /^POST \/api\/v1\/import-listings$/],
   ["a developer removes an object type with the command line", /^DELETE \/api\/v1\/catalog\/.*\/types\//],
   ["an operator frees the space of kept tables with the command line", /\/prune$/],
   ["the servers collect old versions by themselves", /^POST \/api\/v1\/apps\/.*\/collect$/],

@@ -15,8 +15,14 @@ use std::io::Write;
 pub(super) const WARNING: &str = "keys of the installation and password hashes: keep secret";
 /// Challenges last only minutes. Sign-ins and decisions are left out unless the operator asks for them, because a
 /// backup keeps them beyond their stated time.
-pub(super) const RECORDS_BACKED_UP: [RecordKind; 5] =
-    [RecordKind::Factor, RecordKind::Spent, RecordKind::Key, RecordKind::LostTime, RecordKind::KnownErasure];
+pub(super) const RECORDS_BACKED_UP: [RecordKind; 6] = [
+    RecordKind::Factor,
+    RecordKind::Spent,
+    RecordKind::Key,
+    RecordKind::LostTime,
+    RecordKind::KnownErasure,
+    RecordKind::ImportListing,
+];
 
 /// A backup that was written.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

@@ -32,6 +32,7 @@ mod goals;
 mod grants;
 mod groups;
 mod homes;
+mod import_listings;
 mod included_roles;
 mod integrations;
 mod invitation_draft;
@@ -134,6 +135,7 @@ pub use grants::{
 };
 pub use groups::{Group, GroupAccess, GroupCreate, GroupMember, GroupPatch, MembersChange};
 pub use homes::HomeRemoval;
+pub use import_listings::{ImportListing, ImportListingChange, ImportListingList, ImportListingName};
 pub use integrations::{
     Integration, IntegrationCounts, IntegrationCreate, IntegrationCreated, IntegrationPatch,
     IntegrationQuota, IntegrationRemoval, IntegrationRemove, IntegrationStatus,

@@ -3,8 +3,8 @@
 use crate::{
     access::{ceilings, groups, home_removal, homes, map, object_access, roles, sharing},
     accounts::{
-        deletion, factors, handover, invitation_draft, invitations, me, offboarding, running_sessions,
-        sign_ins, tokens, users,
+        deletion, factors, handover, import_listings, invitation_draft, invitations, me, offboarding,
+        running_sessions, sign_ins, tokens, users,
     },
     applications::{catalog_file, demo, integrations, permissions},
     first_application::{connection, draft},
@@ -88,6 +88,10 @@ static ROUTES: &[Route] = routes! {
            tokens::issue_for_user + Names("user");
     // It has no `Names`, because the user or the token may be missing.
     write  DELETE "/api/v1/users/{id}/tokens/{token}", Key(CorePermission::UserEdit), [], tokens::revoke_for_user;
+
+    read   GET    "/api/v1/import-listings", Key(CorePermission::UserRead),
+           [LIMIT, CURSOR, import_listings::SOURCE, import_listings::MEMBERSHIPS], import_listings::list;
+    write  POST   "/api/v1/import-listings", Key(CorePermission::UserRead), [], import_listings::change;
 
     read   POST   "/api/v1/invitations/oidc", Public, [], oidc::begin_invitation;
 

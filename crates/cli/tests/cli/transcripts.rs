@@ -216,6 +216,15 @@ fn imports_tell_users_and_groups_apart_by_their_ids() {
 }
 
 #[test]
+fn import_does_not_guess_whether_its_file_is_complete() {
+    let terminal = Terminal::new();
+    let folder = terminal.folder();
+    terminal
+        .run("echo 'correct horse battery staple' | charter setup --username ada --password-stdin", folder);
+    terminal.check(&Path::new(FOLDER).join("import_sources.md"), folder);
+}
+
+#[test]
 fn what_is_exported_is_imported_unchanged_into_another_installation() {
     let [first, second] = [Terminal::new(), Terminal::new()];
     let export = "charter export users; charter export groups";

@@ -30,6 +30,7 @@ fn undocumented_bodies_about_users() -> Vec<(&'static str, &'static str, Value)>
         ("POST", "/demo/session", json!({"username": "x"})),
         ("POST", "/users/bob/offboard", json!({})),
         ("POST", "/users/bob/copy-access", json!({"from": "ada"})),
+        ("POST", "/import-listings", json!({"source": "hr"})),
         ("POST", "/users/bob/accept-accounts", json!({"accounts": ["ada"]})),
         ("POST", "/users/bob/handover", json!({"password": "x"})),
         ("POST", "/users/bob/credential-reset", json!({"password": "x"})),

@@ -35,11 +35,13 @@ pub enum RecordKind {
     KnownErasure,
     /// An inactive user whose tokens for services are still valid. The record is as old as that is known.
     InactiveIssuer,
+    /// A user or a membership that the source of an import has listed.
+    ImportListing,
 }
 
 impl RecordKind {
     /// All kinds.
-    pub const ALL: [Self; 13] = [
+    pub const ALL: [Self; 14] = [
         Self::Factor,
         Self::Challenge,
         Self::Spent,
@@ -53,6 +55,7 @@ impl RecordKind {
         Self::KeptNames,
         Self::KnownErasure,
         Self::InactiveIssuer,
+        Self::ImportListing,
     ];
 
     /// The text that stores save.
@@ -71,6 +74,7 @@ impl RecordKind {
             Self::KeptNames => "kept_names",
             Self::KnownErasure => "known_erasure",
             Self::InactiveIssuer => "inactive_issuer",
+            Self::ImportListing => "import_listing",
         }
     }
 

@@ -4,6 +4,7 @@ mod copied_access;
 pub(crate) mod deletion;
 pub(crate) mod factors;
 pub(crate) mod handover;
+pub(crate) mod import_listings;
 pub(crate) mod invitation_draft;
 pub(crate) mod invitations;
 pub(crate) mod me;

@@ -23,6 +23,8 @@ type Period = (Option<Timestamp>, Option<Timestamp>);
 pub(super) struct Grants {
     /// What the file asks for. One line never replaces the grant of another.
     in_file: HashSet<(String, Period)>,
+    /// The subjects that may get allows.
+    admitted: HashSet<String>,
 }
 
 /// A line that describes a grant.
@@ -142,6 +144,10 @@ impl ImportKind for Grants {
         if !outdated.is_empty() && !context.update {
             return Ok(LineResult::differs(&differing));
         }
+        let exists = outdated.len() < overlapping.len();
+        if !exists && line.effect.unwrap_or_default() == Effect::Allow {
+            self.require_not_offboarded(context, &subject_ref(&line.subject)).await?;
+        }
         // The new grant comes first, so that neither an allow nor a deny has a gap.
         let (result, warnings) = match context.client.post("/grants", &line.request()).await {
             Err(failure) if failure.code.as_deref() == Some("already_granted") => {
@@ -167,6 +173,22 @@ impl ImportKind for Grants {
             .filter(|warning| !ended.iter().any(|id| warning.contains(id)))
             .map(Some)
             .fold(result, LineResult::with))
+    }
+}
+
+impl Grants {
+    async fn require_not_offboarded(&mut self, context: &ImportContext, subject: &str) -> Outcome<()> {
+        let Some(name) = subject.strip_prefix("user:").filter(|_| !self.admitted.contains(subject)) else {
+            return Ok(());
+        };
+        match context.client.get(&route(&["users", name])?, &[]).await {
+            Ok(user) => context.require_not_offboarded(&user)?,
+            // A caller may issue grants without reading users. An unknown name is reported when the grant is sent.
+            Err(failure) if matches!(failure.status, Some(403 | 404)) => {}
+            Err(failure) => return Err(failure),
+        }
+        self.admitted.insert(subject.to_owned());
+        Ok(())
     }
 }
 

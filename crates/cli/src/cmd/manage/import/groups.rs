@@ -1,4 +1,5 @@
-//! Imports groups and their members from a file. Members are only added: those that are missing in the file stay.
+//! Imports groups and their members from a file. Members are only added here. `source` removes those that a complete
+//! file lacks.
 
 use super::{
     ImportContext, LineKind, ReportedLine, is_fatal, listed, origin::StoredOrigin, report::LineResult,
@@ -222,14 +223,16 @@ impl Groups {
         }
         // The file may name the user by external id. And in a dry run, only this request checks a member of a group
         // that does not exist yet.
-        let id = match context.client.get(&route(&["users", member])?, &[]).await {
-            Ok(user) => user.body.get("id").and_then(Value::as_str).unwrap_or(member).to_owned(),
-            Err(failure) if failure.status == Some(403) => member.to_owned(),
+        let user = match context.client.get(&route(&["users", member])?, &[]).await {
+            Ok(user) => Some(user),
+            Err(failure) if failure.status == Some(403) => None,
             Err(failure) => return Err(failure),
         };
+        let id = user.as_ref().and_then(|user| text(user, "id")).unwrap_or(member).to_owned();
         if known.contains(&id) {
             return Ok(false);
         }
+        user.iter().try_for_each(|user| context.require_not_offboarded(user))?;
         let sent = context
             .client
             .send(Method::PUT, &route(&["groups", &group.to_string(), "members", member])?)
@@ -243,8 +246,8 @@ impl Groups {
     }
 }
 
-fn text<'a>(group: &'a ApiResponse, member: &str) -> Option<&'a str> {
-    group.body.get(member).and_then(Value::as_str)
+fn text<'a>(resource: &'a ApiResponse, member: &str) -> Option<&'a str> {
+    resource.body.get(member).and_then(Value::as_str)
 }
 
 fn is_created_by_caller(group: &ApiResponse) -> bool {

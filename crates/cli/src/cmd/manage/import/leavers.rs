@@ -1,5 +1,5 @@
-//! Suspends the leavers of a file that is not imported because a line is invalid. Otherwise one mistake in a nightly
-//! export would keep every leaver's access.
+//! Suspends the leavers of a file that is not imported because a line is invalid or a user is missing. Otherwise one
+//! mistake in a nightly export would keep every leaver's access.
 
 use super::{
     Args, ImportContext, ImportKind, LineKind, ReportedLine, file::ImportFile, import_with_retries, is_fatal,
@@ -28,12 +28,14 @@ impl Leavers {
         if !self.0.values().any(|is_suspended| *is_suspended) {
             return Ok(());
         }
-        let context = ImportContext { client: app.client()?.with_preview(args.dry_run), update: true };
+        let context = ImportContext::new(app, args)?;
         let verb = if args.dry_run { "would be" } else { "is" };
         for (username, _) in self.0.iter().filter(|(_, is_suspended)| **is_suspended) {
             match import_with_retries(&mut Suspensions, &context, username).await {
                 Ok(result) if result == LineResult::unchanged() => {}
-                Ok(_) => app.out.warn(&format!("Despite the invalid lines, {username} {verb} suspended.")),
+                Ok(_) => {
+                    app.out.warn(&format!("Although the file is not imported, {username} {verb} suspended."))
+                }
                 Err(failure) if is_fatal(&failure) => return Err(failure),
                 Err(failure) => app.out.warn(&format!("{username} can't be suspended: {}", failure.message)),
             }

@@ -14,11 +14,13 @@ mod objects;
 mod origin;
 mod report;
 mod rewritten_keys;
+mod source;
 mod users;
 
 use crate::{
     app::App,
     client::{ApiResponse, Client, PAGE_ROWS},
+    cmd::shared::values::is_true,
     example::example,
     exit::{Exit, Failure, Outcome},
 };
@@ -63,6 +65,9 @@ pub(crate) struct Args {
     /// Also update existing entries that differ from the file. Otherwise the differences are only reported
     #[arg(long)]
     update: bool,
+    /// Also reactivate users who were offboarded, add them to groups, and give them grants
+    #[arg(long)]
+    readmit_offboarded: bool,
 }
 
 impl Args {
@@ -116,9 +121,24 @@ struct ImportContext {
     client: Client,
     /// Whether existing data that differs from the file is changed.
     update: bool,
+    readmits_offboarded: bool,
 }
 
 impl ImportContext {
+    fn new(app: &App, args: &Args) -> Outcome<Self> {
+        let client = app.client()?.with_preview(args.dry_run);
+        Ok(Self { client, update: args.update, readmits_offboarded: args.readmit_offboarded })
+    }
+
+    /// Refuses to give anything back to a user who was offboarded. An unchanged file would otherwise undo that.
+    fn require_not_offboarded(&self, user: &ApiResponse) -> Outcome<()> {
+        if self.readmits_offboarded || !is_true(&user.body, "has_left") {
+            return Ok(());
+        }
+        let message = "this user was offboarded: take them out of the file, or add `--readmit-offboarded`";
+        Err(Failure::new(Exit::Conflict, message))
+    }
+
     /// Treats a change that was only previewed as made.
     fn accept_preview(&self, sent: Outcome<ApiResponse>) -> Outcome<()> {
         match sent {
@@ -145,7 +165,8 @@ pub(crate) async fn run(app: &App, mut verb: Verb) -> Outcome {
         Verb::Groups(args) => directory::import_groups(app, &args).await,
         Verb::Objects(args) => import_objects(app, args).await,
         Verb::Grants(args) => {
-            import(app, &args, grants::Grants::default(), args.read()?.lines::<grants::Grants>(app)?).await
+            import(app, &args, &mut grants::Grants::default(), args.read()?.lines::<grants::Grants>(app)?)
+                .await
         }
     }
 }
@@ -178,12 +199,12 @@ async fn import_objects(app: &App, args: Args) -> Outcome {
     objects::import(app, &args, lines).await
 }
 
-async fn import<K: ImportKind>(app: &App, args: &Args, mut kind: K, lines: Vec<Line<K::Line>>) -> Outcome {
+async fn import<K: ImportKind>(app: &App, args: &Args, kind: &mut K, lines: Vec<Line<K::Line>>) -> Outcome {
     if lines.iter().any(|line| line.read.is_err()) {
         return report_invalid(app, args, kind.what(), lines);
     }
     let mut report = Report::new(kind.what(), args.dry_run);
-    let context = ImportContext { client: app.client()?.with_preview(args.dry_run), update: args.update };
+    let context = ImportContext::new(app, args)?;
     lines.iter().filter_map(|line| line.read.as_ref().ok()).for_each(|line| kind.announce(line));
     let bar = app.out.progress("importing", Some(lines.len() as u64));
     let mut stopped = None;
@@ -193,7 +214,7 @@ async fn import<K: ImportKind>(app: &App, args: &Args, mut kind: K, lines: Vec<L
         let entry = match stopped {
             Some(_) => Entry::not_tried(number, name),
             None => {
-                let result = import_with_retries(&mut kind, &context, &read).await;
+                let result = import_with_retries(kind, &context, &read).await;
                 stopped = result.as_ref().err().filter(|failure| is_fatal(failure)).map(|f| f.exit);
                 Entry::of(number, name, result)
             }
@@ -202,7 +223,6 @@ async fn import<K: ImportKind>(app: &App, args: &Args, mut kind: K, lines: Vec<L
         bar.set_position(done);
     }
     bar.finish();
-    drop(kind);
     report.sort_by_line();
     report.print(app)?;
     Ok(stopped.unwrap_or_else(|| report.exit()))
@@ -215,7 +235,7 @@ async fn import_with_retries<K: ImportKind>(
     line: &K::Line,
 ) -> Outcome<LineResult> {
     // After a 503, a change may have been made.
-    let context = ImportContext { client: context.client.for_retries(), update: context.update };
+    let context = ImportContext { client: context.client.for_retries(), ..*context };
     let mut tries = 1;
     loop {
         match kind.import_line(&context, line).await {
@@ -236,11 +256,16 @@ enum Listed<T> {
 }
 
 /// Reads a whole list. Each page is converted at once, because JSON values take ten times the memory.
-async fn read_list<T: DeserializeOwned>(client: &Client, path: &str) -> Outcome<Listed<T>> {
+async fn read_list<T: DeserializeOwned>(
+    client: &Client,
+    path: &str,
+    filters: &[(&str, String)],
+) -> Outcome<Listed<T>> {
     let mut rows = Vec::new();
     let mut cursor = None;
     loop {
-        let mut query = vec![("limit", PAGE_ROWS.to_string())];
+        let mut query = filters.to_vec();
+        query.push(("limit", PAGE_ROWS.to_string()));
         query.extend(cursor.map(|cursor| ("cursor", cursor)));
         let page: List<T> = match client.get(path, &query).await {
             Ok(page) => page.parse()?,

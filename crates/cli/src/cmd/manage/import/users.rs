@@ -135,6 +135,9 @@ impl Change<'_> {
             return Ok(LineResult::differs(&differing));
         }
         let differs = |member: &str| differing.iter().any(|name| name == member);
+        if differs("status") && line.status == Some(UserStatus::Active) {
+            context.require_not_offboarded(current)?;
+        }
         let patch = UserPatch {
             username: differs("username").then(|| line.username.clone()),
             kind: line.kind,

@@ -62,7 +62,7 @@ pub(super) struct KnownUsers {
 
 impl KnownUsers {
     pub(super) async fn read(client: &Client) -> Outcome<Self> {
-        let rows = match read_list::<ListedUser>(client, "/users").await? {
+        let rows = match read_list::<ListedUser>(client, "/users", &[]).await? {
             Listed::Rows(rows) => rows,
             Listed::Hidden(refusal) => return Ok(Self { refusal: Some(refusal), ..Self::default() }),
         };
@@ -77,9 +77,11 @@ impl KnownUsers {
         Ok(known)
     }
 
-    pub(super) fn add(&mut self, user: KnownUser) {
-        self.index_names(UserIndex(self.users.len()), &user);
+    pub(super) fn add(&mut self, user: KnownUser) -> UserIndex {
+        let index = UserIndex(self.users.len());
+        self.index_names(index, &user);
         self.users.push(user);
+        index
     }
 
     /// Records that a user has changed. Their earlier names are free afterwards.

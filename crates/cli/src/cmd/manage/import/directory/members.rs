@@ -13,11 +13,12 @@ use crate::{
     },
     exit::{Failure, Outcome},
 };
+use charter_api_types::ImportListingName;
 use charter_events::{DisplayName, QualifiedSlug};
 use charter_import_files::Columns;
 use charter_people_lists::{Entry, LineFault, Member, Membership, Person, Target};
 use serde::Deserialize;
-use std::collections::HashMap;
+use std::collections::{HashMap, HashSet};
 
 pub(super) enum MemberLine {
     Membership {
@@ -125,10 +126,28 @@ impl Members {
             prepared.users = KnownUsers::read(&client).await?;
         }
         // Without the list, a renamed group is not found. Each line still checks the origin of its group.
-        if has_origins && let Listed::Rows(groups) = read_list(&client, "/groups").await? {
+        if has_origins && let Listed::Rows(groups) = read_list(&client, "/groups", &[]).await? {
             groups.into_iter().try_for_each(|group| prepared.remember(group))?;
         }
         Ok(prepared)
+    }
+
+    pub(super) fn listed_by(&self, lines: &[Line<MemberLine>]) -> ListedMembers {
+        let mut listed = ListedMembers::default();
+        for line in lines {
+            let Ok(MemberLine::Membership { group, member }) = &line.read else { continue };
+            let slug = self.slug_of(group).to_string();
+            // A line whose user is not found is refused when it is imported.
+            if let Ok(Joining::Users(users)) = self.users_of(member.as_ref()) {
+                let membership = |user| ImportListingName { user, group: Some(slug.clone()) };
+                listed.memberships.extend(users.into_iter().map(membership));
+            }
+            if matches!(member, Some(Member::Missing(_))) {
+                listed.unclear_groups.insert(slug.clone());
+            }
+            listed.groups.insert(slug);
+        }
+        listed
     }
 
     fn remember(&mut self, ListedGroup { slug, external_id }: ListedGroup) -> Outcome<()> {
@@ -196,6 +215,22 @@ impl Members {
         }
         let unknown = || Failure::usage(format!("no user is known as `{name}`: import the users first"));
         Ok(username.ok_or_else(unknown)?.to_string())
+    }
+}
+
+/// The groups and memberships of a file.
+#[derive(Default)]
+pub(super) struct ListedMembers {
+    pub(super) memberships: HashSet<ImportListingName>,
+    groups: HashSet<String>,
+    /// The groups with a member of whom the file does not say who they are.
+    unclear_groups: HashSet<String>,
+}
+
+impl ListedMembers {
+    /// Whether the file says who is in a group. A selection of groups says nothing about the others.
+    pub(super) fn speaks_for(&self, group: &str, is_selection: bool) -> bool {
+        !self.unclear_groups.contains(group) && (!is_selection || self.groups.contains(group))
     }
 }
 

@@ -11,6 +11,7 @@ use super::{
     file::{FileFormat, ImportFile, Line},
     groups::Groups,
     import, leavers, report_invalid,
+    source::{Listings, Source, SourceArgs},
     users::Users,
 };
 use crate::{
@@ -36,6 +37,8 @@ const COLUMN_HINT: &str =
 pub(crate) struct UserArgs {
     #[command(flatten)]
     pub(super) import: Args,
+    #[command(flatten)]
+    source: SourceArgs,
     /// What a column of CSV or LDIF means, such as `Courriel=email` or `Notes=skip`. May be repeated
     #[arg(long, value_name = "HEADING=FIELD")]
     column: Vec<ColumnChoice>,
@@ -74,16 +77,25 @@ pub(super) async fn import_users(app: &App, args: &UserArgs) -> Outcome {
         drop(file);
         return report_invalid(app, &args.import, Columns::USERS.what, lines);
     }
-    drop(file);
     let has_user = lines.is_empty() || lines.iter().any(|line| matches!(line.read, Ok(Entry::Person(_))));
     let known = KnownUsers::read(&app.client()?).await?;
+    let source = Source::read(app, &args.import, &args.source, Listings::Users).await?;
+    let missing = source.missing_from(&people::listed_by(&lines, &known));
+    if let Err(failure) = source.require_choice(&missing, lines.is_empty() || !has_user) {
+        suspend_leavers(app, &args.import, &file).await?;
+        return Err(failure);
+    }
+    drop(file);
+    let refused = source.take_away(&missing).await?;
     let renames = Renames::plan(&mut lines, &known);
-    let exit = import(app, &args.import, People { known, renames }, lines).await?;
+    let mut people = People { known, renames, imported: Vec::new() };
+    let exit = import(app, &args.import, &mut people, lines).await?;
+    source.remember(people.listed()).await?;
     if !has_user {
         app.out.warn("No entry of the file is a user.");
         return Ok(Exit::Usage);
     }
-    Ok(exit)
+    Ok(refused.unwrap_or(exit))
 }
 
 fn read_users(app: &App, args: &UserArgs) -> Outcome<UserFile> {
@@ -116,8 +128,23 @@ async fn suspend_leavers(app: &App, args: &Args, file: &UserFile) -> Outcome<()>
 
 pub(super) async fn import_groups(app: &App, args: &GroupArgs) -> Outcome {
     let lines = read_groups(app, args)?;
-    let members = Members::prepare(app, &lines).await?;
-    import(app, &args.users.import, members, lines).await
+    let UserArgs { import: import_args, source, .. } = &args.users;
+    let mut members = Members::prepare(app, &lines).await?;
+    if lines.iter().any(|line| line.read.is_err()) {
+        return import(app, import_args, &mut members, lines).await;
+    }
+    let source = Source::read(app, import_args, source, Listings::Memberships).await?;
+    let listed = members.listed_by(&lines);
+    let is_selection = args.group.is_some() || !args.only.is_empty();
+    let mut missing = source.missing_from(&listed.memberships);
+    missing.retain(|listing| {
+        listing.group.as_ref().is_some_and(|group| listed.speaks_for(&group.slug, is_selection))
+    });
+    source.require_choice(&missing, lines.is_empty())?;
+    let refused = source.take_away(&missing).await?;
+    let exit = import(app, import_args, &mut members, lines).await?;
+    source.remember(listed.memberships).await?;
+    Ok(refused.unwrap_or(exit))
 }
 
 fn read_groups(

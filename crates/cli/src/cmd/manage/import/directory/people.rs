@@ -18,10 +18,10 @@ use crate::{
     },
     exit::{Failure, Outcome},
 };
-use charter_api_types::UserStatus;
+use charter_api_types::{ImportListingName, UserStatus};
 use charter_events::{DisplayName, ExternalId, InvalidName, Slug};
 use charter_people_lists::{Entry, Person, Status};
-use std::collections::HashMap;
+use std::collections::{HashMap, HashSet};
 
 const NO_NAME: &str =
     "no username can be derived from this line: it needs a username, a login name or an address";
@@ -120,6 +120,8 @@ impl ReportedLine for Entry {
 pub(super) struct People {
     pub(super) known: KnownUsers,
     pub(super) renames: Renames,
+    /// The users of the lines so far.
+    pub(super) imported: Vec<UserIndex>,
 }
 
 impl ImportKind for People {
@@ -137,14 +139,37 @@ impl ImportKind for People {
             false => failure,
         };
         match self.known.find(person).map_err(unsuspended)? {
-            Some(index) => self.import_known(context, person, index).await,
+            Some(index) => {
+                self.imported.push(index);
+                self.import_known(context, person, index).await
+            }
             None if person.has_unique_name() => self.import_new(context, person).await,
             None => Ok(LineResult::skipped("no account name, and no user has this id".to_owned())),
         }
     }
 }
 
+/// Returns the existing users whom a file lists. An entry that may be another person lists none, and neither does the
+/// entry of a deleted account.
+pub(super) fn listed_by(lines: &[Line<Entry>], known: &KnownUsers) -> HashSet<ImportListingName> {
+    let find = |line: &Line<Entry>| match &line.read {
+        Ok(Entry::Person(person)) if person.status != Status::Deleted => known.find(person).ok()?,
+        _ => None,
+    };
+    names_of(lines.iter().filter_map(find), known)
+}
+
+fn names_of(users: impl Iterator<Item = UserIndex>, known: &KnownUsers) -> HashSet<ImportListingName> {
+    let users = users.filter_map(|index| known.get(index));
+    users.map(|user| ImportListingName { user: user.username.to_string(), group: None }).collect()
+}
+
 impl People {
+    /// Returns the users of the imported lines, by the names that they have now.
+    pub(super) fn listed(&self) -> HashSet<ImportListingName> {
+        names_of(self.imported.iter().copied(), &self.known)
+    }
+
     async fn import_new(&mut self, context: &ImportContext, person: &Person) -> Outcome<LineResult> {
         let username = self
             .free_username(person)
@@ -160,7 +185,7 @@ impl People {
             return change.update(&current).await;
         }
         let result = change.create().await?.with(other_username(person, &line.username));
-        self.known.add(KnownUser {
+        let index = self.known.add(KnownUser {
             username: line.username,
             status: line.status.unwrap_or(UserStatus::Active),
             email: line.email,
@@ -168,6 +193,7 @@ impl People {
             external_id: person.external_id.clone(),
             identity: None,
         });
+        self.imported.push(index);
         let reason = ending(person.status).map(|ending| format!("suspended, because the account {ending}"));
         Ok(result.with(reason))
     }
