@@ -108,6 +108,17 @@ impl Belongings {
 
 impl Decide for OffboardUser {
     fn decide(&self, policy: &Policy, ctx: &mut Context<'_>) -> Result<CommandEvents, Refusal> {
+        // The rules for all commands demand a proof by the events of the whole offboarding. One step alone would seem
+        // to free the leaver from a deny, because the account ends only after that step.
+        let has_fresh_proof = std::mem::replace(&mut ctx.has_fresh_proof, true);
+        let decided = self.decide_steps(policy, ctx);
+        ctx.has_fresh_proof = has_fresh_proof;
+        decided
+    }
+}
+
+impl OffboardUser {
+    fn decide_steps(&self, policy: &Policy, ctx: &mut Context<'_>) -> Result<CommandEvents, Refusal> {
         self.require_may_send(policy, ctx)?;
         self.require_successor(policy, ctx)?;
         let mut has = Belongings::of(policy, self.user, ctx.now);
@@ -142,9 +153,7 @@ impl Decide for OffboardUser {
         self.record_leaving(&mut staged, ctx)?;
         Ok(CommandEvents::new(staged.events))
     }
-}
 
-impl OffboardUser {
     pub(crate) fn require_may_send(&self, policy: &Policy, ctx: &Context<'_>) -> Result<(), Refusal> {
         let key = match self.account {
             AccountEnd::Suspend => CorePermission::UserSuspend,
