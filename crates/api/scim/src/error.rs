@@ -54,7 +54,12 @@ fn scim_status_and_type(status: StatusCode, code: &str) -> (StatusCode, Option<&
         _ if status == StatusCode::UNPROCESSABLE_ENTITY => Some("invalidValue"),
         _ => None,
     };
-    let status = if status == StatusCode::UNPROCESSABLE_ENTITY { StatusCode::BAD_REQUEST } else { status };
+    let status = match status {
+        StatusCode::UNPROCESSABLE_ENTITY => StatusCode::BAD_REQUEST,
+        // A directory can't give a proof. It would take 401 for an invalid token, and stop sending its leavers.
+        _ if code == Code::InsufficientUserAuthentication.as_str() => StatusCode::FORBIDDEN,
+        _ => status,
+    };
     (status, scim_type)
 }
 
@@ -66,6 +71,9 @@ pub fn into_scim_error(response: Response) -> Response {
     let mut detail = problem.to_plain_text();
     if code == Code::NameTaken.as_str() && problem.field() == Some("external_id") {
         detail = format!("{}. {EXTERNAL_ID_ADVICE}", detail.trim_end_matches('.'));
+    }
+    if code == Code::InsufficientUserAuthentication.as_str() {
+        detail.push_str(". An administrator has to make this change in Charter");
     }
     let mut body = json!({
         "schemas": ["urn:ietf:params:scim:api:messages:2.0:Error"],
