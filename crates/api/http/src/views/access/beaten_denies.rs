@@ -1,11 +1,10 @@
 //! Says where a new deny leaves its subject with the access, because another grant wins. It looks only at the places
 //! where the caller may read decisions.
 
-use super::warnings::applicable_keys;
 use crate::views::{UserNames, can_see_grant};
 use charter_events::{CorePermission, Effect, GrantId, PermissionKey, Scope, Subject, UserId};
 use charter_http_core::{budget::run_part, request_context::AuthenticatedRequest};
-use charter_policy::{Decision, DecisionReason, GrantView, Policy};
+use charter_policy::{ContentView, Decision, DecisionReason, GrantView, Policy};
 use std::collections::BTreeSet;
 
 /// How many members of a group are checked.
@@ -83,7 +82,11 @@ async fn describe(request: &AuthenticatedRequest, deny: &GrantView<'_>) -> Exami
         warnings
             .push(format!("the deny's effect was checked only for the first {MEMBERS_CHECKED_MAX} members"));
     }
-    let keys = applicable_keys(policy, deny, usize::MAX);
+    let keys: Vec<&PermissionKey> = match &deny.content {
+        ContentView::Keys(keys) => keys.clone(),
+        // A deny never names a role.
+        ContentView::Role(_) => Vec::new(),
+    };
     let kept: Vec<Kept<'_>> =
         users.into_iter().flat_map(|user| kept_by(request, deny, user, &keys)).collect();
     if kept.is_empty() {

@@ -124,11 +124,7 @@ fn wildcard_beats_denies(policy: &Policy, grant: &GrantView<'_>) -> Option<Strin
 }
 
 /// Returns up to `limit` permissions of a grant that apply to its scope, in order.
-pub(super) fn applicable_keys<'a>(
-    policy: &'a Policy,
-    grant: &GrantView<'_>,
-    limit: usize,
-) -> Vec<&'a PermissionKey> {
+fn applicable_keys<'a>(policy: &'a Policy, grant: &GrantView<'_>, limit: usize) -> Vec<&'a PermissionKey> {
     let applies = |key: &&PermissionKey| policy.permission_applies(key, grant.scope);
     let mut keys: Vec<&PermissionKey> = match &grant.content {
         ContentView::Keys(named) => {
