@@ -564,6 +564,18 @@ channels:
     messages:
       v1:
         $ref: '#/components/messages/credential.token_issued.v1'
+  credential.token_kept:
+    address: charter.{log}.credential.token_kept
+    title: credential.token_kept
+    description: "An API token stays valid, although the user who issued it is inactive. Otherwise it would be revoked after 30 days."
+    servers:
+      - $ref: '#/servers/nats'
+    parameters:
+      log:
+        $ref: '#/components/parameters/log'
+    messages:
+      v1:
+        $ref: '#/components/messages/credential.token_kept.v1'
   credential.token_renewed:
     address: charter.{log}.credential.token_renewed
     title: credential.token_renewed
@@ -1905,6 +1917,14 @@ operations:
       $ref: '#/channels/credential.token_issued'
     messages:
       - $ref: '#/channels/credential.token_issued/messages/v1'
+  credential.token_kept:
+    action: send
+    summary: Charter publishes each `credential.token_kept`.
+    description: In the order of the log, each once, when it is durable.
+    channel:
+      $ref: '#/channels/credential.token_kept'
+    messages:
+      - $ref: '#/channels/credential.token_kept/messages/v1'
   credential.token_renewed:
     action: send
     summary: Charter publishes each `credential.token_renewed`.
@@ -4248,6 +4268,45 @@ components:
             charter-hash: "c6b83b766173aa0fd94928701af85914e376ae797aae608a661e26148ac8f9ac"
             charter-prev-hash: "0000000000000000000000000000000000000000000000000000000000000000"
           payload: {"offset":1,"event_id":"01935f3a-7c00-7000-8000-000000000002","command_id":"01935f3a-7c00-7000-8000-000000000003","command_index":0,"command_size":1,"type":"credential.token_issued","schema":1,"recorded_at":"2026-03-01T12:00:00Z","actor":{"kind":"user","id":"01935f3a-7c00-7000-8000-000000000004"},"via":"api","request_id":"req-1","reason":"an example","payload":{"token":"01935f3a-7c00-7000-8050-a11ce0000050","user":"01935f3a-7c00-7000-8003-a11ce0000003","name":"Nightly backup","expires_at":"2027-01-01T00:00:00Z","mask":["core.audit.read","minecraft.*"]},"prev_hash":"0000000000000000000000000000000000000000000000000000000000000000","hash":"c6b83b766173aa0fd94928701af85914e376ae797aae608a661e26148ac8f9ac"}
+    credential.token_kept.v1:
+      name: credential.token_kept.v1
+      title: credential.token_kept, version 1
+      summary: "An API token stays valid, although the user who issued it is inactive. Otherwise it would be revoked after 30 days."
+      contentType: application/json
+      headers:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/headers'
+          - properties:
+              ce-type:
+                const: charter.credential.token_kept.v1
+      payload:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/envelope'
+          - properties:
+              type:
+                const: credential.token_kept
+              schema:
+                const: 1
+              payload:
+                $ref: './credential.token_kept.v1.json'
+      examples:
+        - name: example
+          summary: The first event of a log, by a user.
+          headers:
+            Nats-Expected-Last-Sequence: "0"
+            Nats-Msg-Id: "01935f3a-7c00-7000-8000-000000000001:1"
+            ce-datacontenttype: "application/json"
+            ce-id: "01935f3a-7c00-7000-8000-000000000002"
+            ce-sequence: "00000000000000000001"
+            ce-source: "urn:charter:01935f3a-7c00-7000-8000-000000000001"
+            ce-specversion: "1.0"
+            ce-time: "2026-03-01T12:00:00Z"
+            ce-type: "charter.credential.token_kept.v1"
+            charter-hash: "87d2162f6e0d1b5f195a6d8c2367541bcc0ff7f72ea1c493aa3a3a3776eb1903"
+            charter-prev-hash: "0000000000000000000000000000000000000000000000000000000000000000"
+          payload: {"offset":1,"event_id":"01935f3a-7c00-7000-8000-000000000002","command_id":"01935f3a-7c00-7000-8000-000000000003","command_index":0,"command_size":1,"type":"credential.token_kept","schema":1,"recorded_at":"2026-03-01T12:00:00Z","actor":{"kind":"user","id":"01935f3a-7c00-7000-8000-000000000004"},"via":"api","request_id":"req-1","reason":"an example","payload":{"token":"01935f3a-7c00-7000-8050-a11ce0000050"},"prev_hash":"0000000000000000000000000000000000000000000000000000000000000000","hash":"87d2162f6e0d1b5f195a6d8c2367541bcc0ff7f72ea1c493aa3a3a3776eb1903"}
     credential.token_renewed.v1:
       name: credential.token_renewed.v1
       title: credential.token_renewed, version 1

@@ -161,6 +161,7 @@ fn type_names_are_unique_and_have_area_and_past_tense() {
         "set",
         "terms_set",
         "ceilings_listed",
+        "token_kept",
         "undone",
         "withdrawn",
     ];

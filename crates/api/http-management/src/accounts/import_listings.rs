@@ -123,7 +123,7 @@ fn to_response(
 ///
 /// This changes no access, and writes no event. It needs the permissions of the list.
 #[describe(operation_id = "change_import_listings", tag = "users",
-    request_body = dto::ImportListingChange,
+    request_body(content = dto::ImportListingChange, example = json!({"source": "hr", "add": [{"user": "olga"}]})),
     responses((status = 204, description = "The listings are stored")))]
 pub(crate) async fn change(
     request: AuthenticatedRequest,
