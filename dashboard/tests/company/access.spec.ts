@@ -16,7 +16,12 @@ test("who may do what leaves no one out, a person's page has all they may do, an
   await site.api("POST", "/grants", { ...grant, subject: "user:noah.berg", scope: "folder:eu-production" });
   await site.api("POST", "/grants", { ...grant, subject: "user:erin.walsh", scope: `server:${LOBBY}` });
   await site.api("POST", "/grants", { ...grant, subject: "user:omar.haddad", scope: "folder:eu", effect: "deny" });
-  await site.api("POST", "/eligibilities", { subject: "group:playtesters", role: "game-operator", scope: "folder:eu", rules: { approvals: 0 } });
+  await site.api("POST", "/eligibilities", {
+    subject: "group:playtesters",
+    role: "game-operator",
+    scope: "folder:eu",
+    rules: { approvals: 0 },
+  });
   await site.givePassword("minjun.park");
   const taken = { role: "game-operator", scope: "folder:eu", seconds: 1_800, reason: "A playtest" };
   await site.api("POST", "/escalations", taken, await site.signIn("minjun.park"));

@@ -52,7 +52,12 @@ test("recorded decisions are listed, tried in a preview, and explained after the
 
 test("findings say what was not looked for, and are fixed through the preview", async ({ site, ada }) => {
   await site.api("POST", "/users/jun/suspend", {});
-  await site.api("POST", "/eligibilities", { subject: "group:builders", role: "game-operator", scope: "folder:eu", rules: { approvals: 0 } });
+  await site.api("POST", "/eligibilities", {
+    subject: "group:builders",
+    role: "game-operator",
+    scope: "folder:eu",
+    rules: { approvals: 0 },
+  });
   await site.api("POST", "/grants", { subject: "user:kofi", role: "administrator", scope: "global" });
   await ada.go("Audit");
   await ada.follow("Access reviews");

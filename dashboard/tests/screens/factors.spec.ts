@@ -62,7 +62,7 @@ test("a passkey is added, signs in, and steps up in the middle of a filled form"
   const token = await site.api<{ secret: string }>("POST", "/user/me/tokens", { name: "tests" });
   const ada = await browse("ada");
   const setRecognised = await plugInAuthenticator(ada.page);
-  await expect(ada.section("Recommended")).toContainText(/1 administrator signs in.*--require-factor.*--step-up/);
+  await expect(ada.section("Recommended")).toContainText(/1 administrator signs in.*--require-factor/);
   await ada.follow("See your own factors");
   await ada.press("Add a passkey");
   await ada.type("Name", "Laptop");

@@ -92,7 +92,12 @@ test("a report about a span with lost events says that it is incomplete", async 
 test("any permission on a place, and the privileged users, are drawn and exported", async ({ site, ada }) => {
   await haveIncident(site);
   await site.api("POST", "/roles", { slug: "desk", name: "Desk", scope: "global", permissions: ["core.group.create"] });
-  await site.api("POST", "/eligibilities", { subject: "user:nora", role: "desk", scope: "global", rules: { approvals: 0 } });
+  await site.api("POST", "/eligibilities", {
+    subject: "user:nora",
+    role: "desk",
+    scope: "global",
+    rules: { approvals: 0 },
+  });
 
   await ada.open("/history/access?permission=*&object=server:lobby");
   await ada.sees(/users had “any permission” on/);

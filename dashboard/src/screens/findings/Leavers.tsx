@@ -35,7 +35,9 @@ function wordsOf({ kind, group, count = 0, at_stake }: Finding): { what: string;
     case "working_tokens":
       return {
         what: t("{count} token that they issued still works.|{count} tokens that they issued still work.", { count }),
-        next: t("Give these services new tokens. The old tokens end 30 days after the user became inactive, unless they were kept."),
+        next: t(
+          "Give these services new tokens. The old tokens end 30 days after the user became inactive, unless they were kept.",
+        ),
       };
     case "owned_objects":
       return {
