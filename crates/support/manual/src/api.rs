@@ -11,7 +11,8 @@ use std::collections::BTreeMap;
 const INTRODUCTION: &str = "This is one group of [the API's routes](../reference/routes.md). Every route can also \
     respond with [an error](types.md#problembody), which has [a code](../reference/errors.md). In the examples, \
     `$CHARTER_SERVER` is the server's address, and `$CHARTER_TOKEN` is an administrator's \
-    [API token](../administer/accounts.md). Other examples create the names, such as `alice` and `server:s1`.";
+    [API token](../administer/accounts.md). `$SESSION` is the secret of their recent sign-in. \
+    Other examples create the names, such as `alice` and `server:s1`.";
 pub(crate) const EXAMPLES: &str = include_str!("../assets/api-examples.txt");
 
 #[derive(Default)]
