@@ -24,7 +24,7 @@ const WAIT_NANOSECONDS_MAX: f64 = 1e9;
 const PROBES: [&str; 3] = ["`/healthz`", "a check", "a suspension"];
 
 pub(crate) fn run(report: &mut Report, world: &World<'_>) -> anyhow::Result<()> {
-    let server = start_server(world)?;
+    let server = start_server(world)?.restart_without_step_up()?;
     let mut loads = Vec::new();
     for maze in MAZES {
         let session = create_user(&server, maze.owner)?;

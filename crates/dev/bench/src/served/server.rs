@@ -80,6 +80,12 @@ impl Server {
         Ok(server)
     }
 
+    /// Starts the server again without step-up, so that the administrator's token can invite people.
+    pub(super) fn restart_without_step_up(self) -> anyhow::Result<Self> {
+        self.process.stop()?;
+        Self::on(self.data, &["--step-up", "none"])
+    }
+
     /// Starts the server again as after an upgrade or a restore, and returns the nanoseconds of that replay too.
     pub(super) fn restart_without_snapshots(self) -> anyhow::Result<(Self, f64)> {
         let folder = self.data_folder().to_owned();
