@@ -2,6 +2,7 @@
 
 import itertools
 import random
+import time
 from collections import Counter
 from collections.abc import Callable, Iterator
 from contextlib import ExitStack, contextmanager
@@ -22,6 +23,8 @@ from tracker_tables import TrackerTables
 
 T = TypeVar("T")
 
+# A sign-in counts as a proof for five minutes.
+SESSION_SECONDS = 240
 DEPARTMENTS = ["engineering", "sales", "finance"]
 FOUNDER = "ada"
 SUCCESSOR = "ben"
@@ -94,6 +97,7 @@ class Company:
         self.passwords: dict[str, str] = {}
         self.tokens: dict[str, str] = {}
         self.sessions: dict[str, str] = {}
+        self._signed_in_at: dict[str, float] = {}
         # These are the secrets that leavers have taken with them, by their description.
         self.taken_secrets: dict[str, str] = {}
         self.taken_passwords: dict[str, str] = {}
@@ -128,10 +132,11 @@ class Company:
         return self.staff[person].login_name if person in self.staff else person
 
     def secret_of(self, user: str) -> str:
-        """A service has a token, and a person signs in when they first need a session."""
+        """A service has a token, and a person signs in when they need a session with a fresh proof."""
         if user in self.tokens:
             return self.tokens[user]
-        if user not in self.sessions:
+        if user not in self.sessions or time.monotonic() - self._signed_in_at[user] > SESSION_SECONDS:
+            self._signed_in_at[user] = time.monotonic()
             body = {"username": self.login_name(user), "password": self.passwords[user]}
             self.sessions[user] = self.api.send(None, "POST /api/v1/session", body)["secret"]
         return self.sessions[user]

@@ -293,6 +293,7 @@ async fn factors_spent_proofs_and_keys_are_restored_unless_their_user_was_erased
                 | RecordKind::Key
                 | RecordKind::LostTime
                 | RecordKind::KnownErasure
+                | RecordKind::ImportListing
         );
         // No factor of the log has the record without a user.
         let first = usize::from(kind == RecordKind::Factor);

@@ -421,7 +421,7 @@ async fn secrets_appear_in_no_response_output_or_file(installation: Installation
     let token = issued.expect(201).unwrap().text("secret").unwrap().to_owned();
     let admin = Caller::new(&server.url, Some(token.clone()));
     let invited = json!({"username": "guest", "email": "guest@example.org"});
-    let invited = admin.post("/api/v1/invitations", &invited).await.unwrap().expect(201).unwrap();
+    let invited = session.post("/api/v1/invitations", &invited).await.unwrap().expect(201).unwrap();
     let link = services.mail.link().await;
     let sent = sent_canaries(&code, session.secret().unwrap(), &token, &link);
     let mut unsent = unsent_canaries(&installation);

@@ -44,6 +44,7 @@ fn examples_work_as_printed() {
     let server = Server::start(data.path());
     let home = server.set_up();
     home.run("demo").done();
+    home.run("group create leads").done();
     home.file("users.csv", "username\nnew-user\n");
     home.file("docs.yaml", "namespace: docs\npermissions: [{key: docs.doc.read, object_types: [folder]}]\n");
     home.file("event.tlog-proof", &home.run("audit log prove 3").done().stdout);

@@ -52,9 +52,10 @@ fn assert_nothing_changes(ada: &Home, files: &[&str], group_options: &str) {
     let head = || ada.run("audit log show -o json").done().json()["head"].clone();
     let before = head();
     for file in files {
-        let users = ada.run(&format!("import users {file} --update -o json")).done();
+        let users = ada.run(&format!("import users {file} --update --partial -o json")).done();
         assert!(lines_with("unchanged", &users).len() >= 6, "{users:?}");
-        let groups = ada.run(&format!("import groups {file} --update -o json {group_options}")).done();
+        let groups =
+            ada.run(&format!("import groups {file} --update --partial -o json {group_options}")).done();
         assert!(!lines_with("unchanged", &groups).is_empty(), "{groups:?}");
     }
     assert_eq!(head(), before);
@@ -81,8 +82,8 @@ fn exports_of_openldap_are_imported() {
     assert_eq!(members(&ada, "builders"), ["noor"]);
     let lena = user(&ada, "llind")["id"].clone();
 
-    ada.run("import users cut.ldif --update").fails(2, "the export is incomplete");
-    ada.run("import users ldapsearch.ldif --update").done();
+    ada.run("import users cut.ldif --update --partial").fails(2, "the export is incomplete");
+    ada.run("import users ldapsearch.ldif --update --partial").done();
     assert_statuses_as_in_directory(&ada, 4);
     // OpenLDAP leaves `shadowExpire` to the systems that ask it.
     assert_eq!(user(&ada, "omar")["status"], "suspended");
@@ -119,21 +120,21 @@ fn exports_of_a_domain_controller_are_imported() {
     ada.run("import groups before.ldif --only Payroll --only OU=Sales,DC=example,DC=org").done();
     let lena = user(&ada, "llind")["id"].clone();
 
-    ada.run("import users ldapsearch.ldif --update --preview").done();
-    ada.run("import users ldapsearch.ldif --update").done();
+    ada.run("import users ldapsearch.ldif --update --partial --preview").done();
+    ada.run("import users ldapsearch.ldif --update --partial").done();
     assert_statuses_as_in_directory(&ada, 6);
     assert_eq!(user(&ada, "lberg")["id"], lena);
     assert_eq!(user(&ada, "llind")["display_name"], "Leo Lind");
 
     // The renamed group keeps its slug, and the managers of the plant don't join those of sales.
     let plant = "--only OU=Plant,DC=example,DC=org";
-    ada.run("import groups ldapsearch.ldif --update --only Salaries").done();
+    ada.run("import groups ldapsearch.ldif --update --partial --only Salaries").done();
     assert_eq!(members(&ada, "payroll"), ["lberg", "llind"]);
-    assert_eq!(ada.run(&format!("import groups ldapsearch.ldif --update {plant}")).code, 5);
+    assert_eq!(ada.run(&format!("import groups ldapsearch.ldif --update --partial {plant}")).code, 5);
     ada.run(&format!("import groups ldapsearch.ldif {plant} --group plant-managers")).done();
     assert_eq!(members(&ada, "managers"), ["eva"]);
     assert_eq!(members(&ada, "plant-managers"), ["lberg"]);
-    ada.run(&format!("import groups ldapsearch.ldif --update {plant}")).done();
+    ada.run(&format!("import groups ldapsearch.ldif --update --partial {plant}")).done();
     assert_nothing_changes(&ada, &["paged.ldif", "ldbsearch.ldif"], &format!("--only Salaries {plant}"));
 }
 

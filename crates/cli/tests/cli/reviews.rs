@@ -86,7 +86,7 @@ fn repeated_import_changes_nothing() {
     let result = ada.run(&format!("import users {users} -o json"));
     assert_eq!((result.code, outcomes(&result)), (5, vec![(2, "differs".to_owned())]), "{result:?}");
     assert_eq!(offset(&ada), before);
-    ada.run(&format!("import users {users} --update")).done();
+    ada.run(&format!("import users {users} --update --partial")).done();
     assert_eq!(ada.run("user get bob -o json").json()["display_name"], "Robert");
 }
 

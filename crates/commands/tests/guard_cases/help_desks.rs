@@ -223,10 +223,10 @@ cases! {
     }
 
     fn undo_of_an_opening_without_proof_leaves_the_untrusted_keeper() {
-        let mut w = World::new();
+        let mut w = World::with(|h| h.service("robot").administrator("robot"));
         w.limits.proof_demands = ProofDemand::ALL.into();
         w.has_fresh_proof = false;
-        let linked = execute(&mut w, "root", link("b", Some("mine")));
+        let linked = execute(&mut w, "robot", link("b", Some("mine")));
         w.has_fresh_proof = true;
         w.ok("root", linked.undo());
         assert_eq!(w.policy.identity_set_by(user("b")), None);

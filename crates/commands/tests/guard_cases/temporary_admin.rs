@@ -132,7 +132,9 @@ cases! {
         let new = user("new");
         let profile = ids::profile("new");
         let kind = UserKind::Person;
-        let register = |has_password| RegisterUser { user: new, kind, profile: profile.clone(), has_password, has_address: false };
+        let register = |has_password| {
+            RegisterUser { user: new, kind, profile: profile.clone(), has_password, has_address: false }
+        };
         let lasting: [Command; 9] = [
             register(true).into(),
             InviteUser { user: new, kind, profile: profile.clone() }.into(),

@@ -104,7 +104,7 @@ async fn owner_grants_a_request_and_the_grant_names_it() {
 
 #[tokio::test]
 async fn hidden_and_missing_object_give_the_same_responses() {
-    let api = Api::populated().await;
+    let api = Api::populated_with(crate::safe_defaults::default_config()).await;
     let noor = api.user("noor").await;
     let mut seen = Vec::new();
     for name in ["s1", "s9"] {

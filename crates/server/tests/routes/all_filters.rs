@@ -21,6 +21,7 @@ const MISSPELT: &[(&str, &str, &str, u16)] = &[
     ("/eligibilities", "user", "alicia", 404),
     ("/escalations", "user", "alicia", 404),
     ("/escalations", "state", "activ", 400),
+    ("/import-listings", "memberships", "yes", 400),
     ("/grants", "subject", "user:alicia", 404),
     ("/grants", "subject", "group:opps", 404),
     ("/grants", "scope", "server:s11", 404),
@@ -87,6 +88,8 @@ const MISSPELT: &[(&str, &str, &str, u16)] = &[
 
 /// Parameters that name nothing.
 const OTHER_PARAMETERS: &[&str] = &[
+    // A source that has listed nothing yet is no error.
+    "source",
     "lines",
     "lines_from",
     "names",

@@ -204,6 +204,8 @@ const NAMING_PARAMETERS: [(&str, &str, &str); 14] = [
 ];
 /// Query parameters that name no resource, or one that every permitted caller knows.
 const OTHER_PARAMETERS: &[&str] = &[
+    "source",
+    "memberships",
     "limit",
     "cursor",
     "q",

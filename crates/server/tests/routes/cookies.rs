@@ -26,7 +26,7 @@ async fn sign_in_with_cookie(api: &Api) -> (Reply, String) {
 
 #[tokio::test]
 async fn browser_session_is_kept_in_http_only_cookie() {
-    let api = Api::new().await;
+    let api = Api::with_config(crate::safe_defaults::default_config()).await;
     let (reply, cookie) = sign_in_with_cookie(&api).await;
     assert!(reply.body.get("secret").is_none() && !reply.text.contains("chs_"), "{}", reply.text);
     let line = reply.header("set-cookie");

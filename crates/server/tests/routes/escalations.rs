@@ -59,7 +59,10 @@ pub(crate) async fn prepare(api: &Api, boss: &str, path: &str, number: usize) ->
     let request = json!({"role": name, "seconds": 60, "reason": REASON, "break_glass": is_break_glass});
     match last {
         _ if path.contains("eligibilities") => {
-            return (eligibility, json!({"subject": "user:ada", "role": name, "scope": "global"}));
+            return (
+                eligibility,
+                json!({"subject": "user:ada", "role": name, "scope": "global", "rules": {"approvals": 0}}),
+            );
         }
         "escalations" | "escalation-dry-run" => return (eligibility, request),
         // An administrator is never denied, so they have no denial to send.

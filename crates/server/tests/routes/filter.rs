@@ -152,5 +152,7 @@ async fn invalid_question_names_its_member() {
         assert_eq!(reply.body["field"], member);
     }
     let platform_wide = about_bob_with("permission", "minecraft.report.read");
-    assert_eq!(api.admin("POST", "/filter", platform_wide).await.ok(200).body["does_not_apply"], true);
+    api.admin("POST", "/filter", platform_wide).await.refused(422, "type_mismatch");
+    let for_folders = about_bob_with("permission", "core.folder.read");
+    assert_eq!(api.admin("POST", "/filter", for_folders).await.ok(200).body["does_not_apply"], true);
 }

@@ -133,7 +133,7 @@ fn optional_list_of_a_request_can_be_null_unless_an_empty_list_means_the_same_as
 }
 
 /// The server reads each of these lists as empty if it is absent.
-const EMPTY_MEANS_NONE: [&str; 28] = [
+const EMPTY_MEANS_NONE: [&str; 30] = [
     "AccessReviewAnswers.keep",
     "AccessReviewAnswers.revoke",
     "AccessReviewCreate.reviewers",
@@ -150,6 +150,8 @@ const EMPTY_MEANS_NONE: [&str; 28] = [
     "GrantBatch.revoke",
     "GrantBatch.transfers",
     "GrantBatch.unchanged",
+    "ImportListingChange.add",
+    "ImportListingChange.remove",
     "IntegrationCreate.acts_for",
     "InvitationCreate.groups",
     "InvitationCreate.leave_out",

@@ -62,7 +62,7 @@ pub(crate) struct Docs {
 
 impl Docs {
     pub(crate) async fn new() -> Self {
-        let api = Api::populated().await;
+        let api = Api::populated_with(crate::safe_defaults::default_config()).await;
         api.admin("POST", "/groups", json!({"slug": "staff"})).await.ok(201);
         api.admin("PUT", "/groups/staff/members/ada", Value::Null).await.ok(204);
         let keys = ["read", "create", "manage"]

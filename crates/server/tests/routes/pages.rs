@@ -25,7 +25,7 @@ async fn compressed(api: &Api, path: &str) -> Vec<u8> {
 
 #[tokio::test]
 async fn page_loads_only_own_assets_and_is_not_cached() {
-    let api = Api::new().await;
+    let api = Api::with_config(crate::safe_defaults::default_config()).await;
     for path in PAGES {
         let reply = api.call("GET", path).send().await.ok(200);
         let policy = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; \

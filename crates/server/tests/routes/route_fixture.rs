@@ -519,7 +519,6 @@ impl RouteFixture {
             ("PATCH", "/users/{id}") => json!({"display_name": "Other", "email": "other@example.org"}),
             ("POST", "/users/{id}/schedule-deletion" | "/users/{id}/offboard" | "/map") => json!({}),
             ("POST", "/users/{id}/copy-access") => json!({"from": "olga"}),
-            ("POST", "/import-listings") => json!({"source": "hr", "add": [{"user": "olga"}]}),
             ("POST", "/users/{id}/credential-reset" | "/users/{id}/handover") => {
                 json!({"password": "another good one"})
             }

@@ -25,7 +25,7 @@ fn change(method: &str, path: &str, body: &Value) -> Value {
 }
 
 fn team_on_europe() -> Value {
-    json!({"subject": "group:team", "role": "player", "scope": "folder:eu", "rules": {"approvals": 0}})
+    json!({"subject": "group:team", "role": "player", "scope": "folder:eu"})
 }
 
 async fn preview(api: &Api, secret: &str, change: Value) -> Value {
@@ -170,7 +170,9 @@ async fn eligibilities_have_lines_when_users_or_objects_come_and_go() {
         api.user_without_token(name).await;
     }
     make_eligible(&api, "fixer", ["nina", "lea"], json!({})).await;
-    api.admin("POST", "/eligibilities", team_on_europe()).await.ok(200);
+    let mut self_service = team_on_europe();
+    self_service["rules"] = json!({"approvals": 0});
+    api.admin("POST", "/eligibilities", self_service).await.ok(200);
     let told = async |method: &str, path: &str, body: Value| {
         let previewed = preview(&api, &api.admin, change(method, path, &body)).await;
         let lines = previewed["summary"]["lines"].as_array().unwrap().iter();

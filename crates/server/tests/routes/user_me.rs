@@ -70,7 +70,7 @@ async fn wrong_password_and_unknown_name_are_refused_alike() {
 
 #[tokio::test]
 async fn password_change_ends_other_sessions() {
-    let api = Api::new().await;
+    let api = Api::with_config(crate::safe_defaults::default_config()).await;
     let sign_in = |password: &str| {
         api.call("POST", "/session").json(&json!({"username": "ada", "password": password})).send()
     };
@@ -223,7 +223,7 @@ async fn token_with_limited_permissions_can_not_change_credentials() {
 
 #[tokio::test]
 async fn credentials_of_suspended_user_are_refused_at_once() {
-    let api = Api::new().await;
+    let api = Api::with_config(crate::safe_defaults::default_config()).await;
     let bob = api.user("bob").await;
     api.by(&bob, "GET", "/user/me", Value::Null).await.ok(200);
     api.admin("POST", "/users/bob/suspend", Value::Null).await.ok(200);
@@ -234,7 +234,7 @@ async fn credentials_of_suspended_user_are_refused_at_once() {
 
 #[tokio::test]
 async fn token_can_renew_itself_but_not_issue_tokens() {
-    let api = Api::new().await;
+    let api = Api::with_config(crate::safe_defaults::default_config()).await;
     api.admin("POST", "/users", json!({"username": "robot", "kind": "service"})).await.ok(201);
     let unlimited = api.token(api.id_of("ada"), None).await;
     let permissions = json!(["core.user.*"]);

@@ -77,7 +77,7 @@ async fn factor_is_added_used_and_removed() {
     let site = site_with("CHARTER_REQUIRE_FACTOR", "administrators").await;
     let cli = Cli::of(&site);
     let login = "login ada --password-stdin";
-    assert_eq!(cli.protections().await, ["advice", "advice"]);
+    assert_eq!(cli.protections().await, ["advice", "ok"]);
     cli.run_with_input(login, &[PASSWORD]).await.with(0, "Run `charter account factor add` now");
     cli.run("user ls").await.with(3, "hint: `charter account factor add`");
 
@@ -89,7 +89,7 @@ async fn factor_is_added_used_and_removed() {
     let recovery_codes: Vec<&str> = printed.lines().collect();
     assert_eq!(recovery_codes.len(), 10, "{printed}");
     cli.run("user ls").await.with(0, "");
-    assert_eq!(cli.protections().await, ["ok", "advice"]);
+    assert_eq!(cli.protections().await, ["ok", "ok"]);
 
     cli.run_with_input(login, &[PASSWORD]).await.with(4, "CHARTER_ONE_TIME_CODE");
     let code = app.unused_code(&site);

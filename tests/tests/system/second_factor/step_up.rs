@@ -99,11 +99,15 @@ async fn dangerous_steps(site: &Site) -> Vec<Step> {
     let mut steps = ways_to_an_administrator(&site.ada).await;
     AppUser::enrol(site, &site.user("fay").await).await;
     create_role(&site.ada, "weakened").await;
-    post(&site.ada, "/eligibilities", eligibility("weakened", json!({"requires_proof": true})))
-        .await
-        .accepted();
+    post(
+        &site.ada,
+        "/eligibilities",
+        eligibility("weakened", json!({"requires_proof": true, "approvals": 0})),
+    )
+    .await
+    .accepted();
     steps.extend([
-        Step::post("/eligibilities", eligibility("weakened", json!({}))),
+        Step::post("/eligibilities", eligibility("weakened", json!({"approvals": 0}))),
         Step::new(Method::DELETE, "/users/fay/factors"),
         Step::post("/agents", json!({"name": "node-1"})),
         Step::post("/backups", json!({})),
@@ -199,9 +203,10 @@ impl EscalationUsers {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = "needs oathtool: make test SUITE=databases"]
-async fn without_the_options_only_an_eligibility_demands_a_proof() {
+async fn with_step_up_turned_off_only_an_eligibility_demands_a_proof() {
     let folder = tempfile::tempdir().unwrap();
-    let site = start(Installation::new(DatabaseKind::Sqlite).unwrap(), &folder).await;
+    let installation = Installation::new(DatabaseKind::Sqlite).unwrap().with_env("CHARTER_STEP_UP", "none");
+    let site = start(installation, &folder).await;
     let escalation = EscalationUsers::create(&site).await;
     let steps = dangerous_steps(&site).await;
     let token = site.token_of(&site.ada).await;

@@ -3,7 +3,7 @@
 
 use super::{every_command::is_sent_by_system, turns::Turn};
 use crate::{fixture::user, random_commands::CommandGenerator, undo::LoggedCommand};
-use charter_commands::RenewToken;
+use charter_commands::{Command, KeepToken, RenewToken, SuspendUser};
 use charter_policy::{Caller, UserStatus};
 
 /// The commands of the administrator with which such a sequence begins.
@@ -22,6 +22,9 @@ impl CommandGenerator {
     pub(super) fn next_step(&mut self, log: &[LoggedCommand]) -> Turn {
         if let Some(renewal) = self.token_renewal().filter(|_| self.rng.percent(10)) {
             return renewal;
+        }
+        if let Some(command) = self.step_towards_kept_token().filter(|_| self.rng.percent(30)) {
+            return Turn::of(Caller::of(user("root")), command);
         }
         let mut names = self.possible_user_steps();
         names.extend(self.possible_node_steps());
@@ -42,6 +45,20 @@ impl CommandGenerator {
         let token = tokens.get(self.rng.below(tokens.len()))?;
         let caller = Caller::User { id: token.user, ceiling: token.mask.cloned(), token: Some(token.id) };
         Some(Turn::of(caller, RenewToken.into()))
+    }
+
+    /// Suspends a user who has issued a token for a service, and then keeps that token.
+    fn step_towards_kept_token(&self) -> Option<Command> {
+        let policy = &self.world.policy;
+        let mut tokens = policy.users().flat_map(|account| policy.tokens_of(account.id));
+        let token =
+            tokens.find(|it| !it.is_kept && it.made_by.is_some_and(|issuer| issuer != user("root")))?;
+        let issuer = policy.user(token.made_by?)?;
+        Some(if issuer.is_active() {
+            SuspendUser { user: issuer.id }.into()
+        } else {
+            KeepToken { token: token.id }.into()
+        })
     }
 
     /// A step that few worlds reach is listed several times, so that it is chosen more often.

@@ -78,7 +78,10 @@ async fn guesses_from_one_address_do_not_lock_out_others() {
 
 #[tokio::test]
 async fn wrong_passwords_do_not_lock_out_familiar_address() {
-    let (fixture, _) = set_up().await;
+    let (mut fixture, _) = set_up().await;
+    let as_served = quiet_config(fixture.clock.clone())
+        .with(|config| config.engine.limits.proof_demands = [crate::ProofDemand::Administrator].into());
+    fixture.control = start(&fixture.store, as_served).await.unwrap().control;
     assert!(fixture.control.accounts().sign_in_from(from(1), "root", secret(PASSWORD)).await.is_ok());
     for _ in 0..10 {
         assert_eq!(guess(&fixture.control, from(2), "root").await, SignInError::Refused);

@@ -25,7 +25,13 @@ async fn prepare(site: &Site) -> String {
 }
 
 fn keeper_on(scope: &str) -> Value {
-    json!({"subject": "user:bob", "role": "keeper", "scope": scope, "rules": {"approvals": 0}})
+    json!({"subject": "user:bob", "role": "keeper", "scope": scope})
+}
+
+fn self_service_on(scope: &str) -> Value {
+    let mut eligibility = keeper_on(scope);
+    eligibility["rules"] = json!({"approvals": 0});
+    eligibility
 }
 
 #[tokio::test]
@@ -105,8 +111,10 @@ async fn wildcards_self_service_and_suspended_users_are_found_without_recording(
     site.create("/roles", json!({"slug": "games", "scope": "both", "permissions": ["minecraft.*"]})).await;
     site.create("/grants", json!({"subject": "user:bob", "role": "games", "scope": "folder:eu"})).await;
     site.create("/grants", json!({"subject": "user:bob", "role": "games", "scope": "global"})).await;
-    site.apply(&json!({"method": "POST", "path": "/api/v1/eligibilities", "body": keeper_on("server:s1")}))
-        .await;
+    site.apply(
+        &json!({"method": "POST", "path": "/api/v1/eligibilities", "body": self_service_on("server:s1")}),
+    )
+    .await;
     site.api.user("carol").await;
     site.api.grant("user:carol", &[READ], "server:s1").await;
     site.api.admin("POST", "/users/carol/suspend", Value::Null).await.ok(200);
@@ -133,8 +141,10 @@ async fn deny_is_without_effect_only_if_it_stops_nothing() {
     let idle = site.create("/grants", deny(MANAGE, "server:s2")).await;
     assert_eq!(found_grants(&site, "deny_without_effect").await, [doubled.clone(), idle]);
 
-    site.apply(&json!({"method": "POST", "path": "/api/v1/eligibilities", "body": keeper_on("server:s2")}))
-        .await;
+    site.apply(
+        &json!({"method": "POST", "path": "/api/v1/eligibilities", "body": self_service_on("server:s2")}),
+    )
+    .await;
     assert_eq!(found_grants(&site, "deny_without_effect").await, [doubled]);
     site.api.admin("POST", "/users/bob/suspend", Value::Null).await.ok(200);
     assert!(found(&site, "deny_without_effect").await.is_empty());

@@ -250,11 +250,14 @@ async fn user_who_floods_with_own_questions_leaves_room_for_others() {
     site.pass(HOUR).await;
     record_many(&site.api, site.api.id_of("ada"), 10_500);
     site.check("bob", READ, "server:s1").await;
+    let own = json!({"permission": READ, "object": "server:s1"});
+    site.api.admin("POST", "/check", own).await.refused(429, "rate_limited");
     site.pass(HOUR).await;
 
     let page = site.get("/decisions?limit=1").await;
     assert_eq!(page["items"][0]["user"]["username"], "bob");
-    assert_eq!(page["coverage"]["gaps"][0]["dropped"], 500);
+    assert_eq!(page["coverage"]["gaps"], json!([]));
+    assert!(site.check("ada", READ, "server:s1").await, "the next period brings a new share");
 }
 
 #[tokio::test]

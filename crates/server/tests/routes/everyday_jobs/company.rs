@@ -2,6 +2,7 @@
 
 use crate::{
     help_desks::{SCIM_PAGE, role_in},
+    safe_defaults::default_config,
     scim::Provider,
     support::{Api, Reply},
 };
@@ -20,7 +21,7 @@ pub(super) struct Company {
 
 impl Company {
     pub(super) async fn new() -> Self {
-        let api = Api::populated().await;
+        let api = Api::populated_with(default_config()).await;
         let mut tokens = BTreeMap::from([("ada", api.admin.clone())]);
         for name in ["head", "lead", "kim", "lou", "max", "noa"] {
             tokens.insert(name, api.user(name).await);
@@ -100,8 +101,8 @@ pub(super) async fn leaver_findings(api: &Api) -> Vec<Value> {
 pub(super) async fn manuals_directory(api: &Api) -> Provider<'_> {
     api.admin("POST", "/users", json!({"username": "provisioning", "kind": "service"})).await.ok(201);
     api.grant("user:provisioning", &role_in(SCIM_PAGE), "global").await;
-    let issued = api.issue_token(api.id_of("ada"), api.id_of("provisioning"), None).await;
-    Provider { api, token: issued.secret.expose().to_owned() }
+    let issued = api.admin("POST", "/users/provisioning/tokens", json!({"name": "directory"})).await.ok(201);
+    Provider { api, token: issued.body["secret"].as_str().unwrap().to_owned() }
 }
 
 pub(super) async fn change_members(directory: &Provider<'_>, group: &str, op: &str, user: &str) -> Reply {

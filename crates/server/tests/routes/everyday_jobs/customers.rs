@@ -3,6 +3,7 @@
 use super::Jobs;
 use crate::{
     integrations::Docs,
+    safe_defaults::default_config,
     support::{Api, Reply},
 };
 use serde_json::{Value, json};
@@ -43,7 +44,7 @@ fn customer(number: u32, administrator: &str) -> Value {
 
 impl Tracker {
     pub(super) async fn new() -> Self {
-        let api = Api::populated().await;
+        let api = Api::populated_with(default_config()).await;
         let new = json!({"name": "tracker", "folder": "tracker", "catalog": {}});
         let token =
             api.admin("POST", "/integrations", new).await.ok(201).body["secret"].as_str().unwrap().to_owned();

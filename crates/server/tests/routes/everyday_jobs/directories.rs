@@ -51,12 +51,21 @@ async fn refused_jobs(company: &Company, directory: &Provider<'_>, users: [&str;
     api.admin("POST", &format!("/users/{helper}/handover"), json!({"password": "a temporary password"}))
         .await
         .ok(200);
+    // The group is privileged, so the change itself needs the proof of a person.
+    let without_proof = change_members(directory, &help_desk, "add", helper).await.ok(403);
+    assert!(
+        without_proof.text.contains("An administrator has to make this change"),
+        "{}",
+        without_proof.text
+    );
     jobs.is_refused(
         "add a person to the help desk's group",
         &refusal,
         "charter user hand-over",
-        &change_members(directory, &help_desk, "add", helper).await,
+        &company.add_member("ada", "help-desk", helper).await,
     );
+    // The directory's next attempt finds the member there, which settles the finding.
+    assert!(change_members(directory, &help_desk, "add", helper).await.status < 300);
 
     company.act_on("ada", "server:s2", "transfer", json!({"owner": leaver})).await.ok(200);
     jobs.is_refused(

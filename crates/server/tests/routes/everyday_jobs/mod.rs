@@ -1,5 +1,6 @@
-//! Forty everyday jobs, done with the roles that the manual and the examples suggest. A job succeeds at the first try,
-//! or it is refused on purpose. The refusal then says who can help, and the test follows that advice.
+//! Forty everyday jobs, done with the default settings, and with the roles that the manual and the examples suggest.
+//! A job succeeds at the first try, or it is refused on purpose. The refusal then says who can help, and the test
+//! follows that advice.
 
 mod company;
 mod customers;

@@ -33,7 +33,7 @@ async fn password_of_a_linked_person_does_not_sign_in() {
     site.admin("POST", "/grants", for_an_hour).await.ok(201);
     assert_eq!(site.session_of("grace", PASSWORD).await, None);
 
-    site.admin("DELETE", "/users/grace/identity", Value::Null).await.ok(200);
+    site.admin("DELETE", "/users/grace/identity", Value::Null).await.ok(204);
     assert!(site.session_of("grace", PASSWORD).await.is_some());
 }
 

@@ -3,6 +3,8 @@
 mod answers;
 mod issued_tokens;
 mod linked_people;
+mod presence;
+mod search;
 
 use crate::{
     as_of::OffsetClock,
