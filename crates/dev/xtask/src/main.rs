@@ -9,6 +9,7 @@
 mod asyncapi;
 mod compat;
 mod frozen_schemas;
+mod guarantees;
 mod layers;
 mod links;
 mod manual;

@@ -1,7 +1,7 @@
 //! The style rules that neither the compiler nor clippy checks. Each one is a small function over a file.
 
 use crate::{
-    links,
+    guarantees, links,
     tree::{File, Tree},
     tuples,
 };
@@ -34,7 +34,7 @@ const LIST_WORDS: &[&str] = &["issue", "ticket", "task"];
 
 /// Returns a fault for each violation of a rule in the checkout.
 pub(crate) fn check(tree: &Tree) -> Vec<String> {
-    tree.files.iter().flat_map(|file| check_file(tree, file)).collect()
+    tree.files.iter().flat_map(|file| check_file(tree, file)).chain(guarantees::check(tree)).collect()
 }
 
 /// Returns the source files that are longer than recommended.
