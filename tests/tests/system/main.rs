@@ -53,6 +53,7 @@ mod projections;
 mod protocols_across_servers;
 mod race;
 mod rebuilt_projections;
+mod request_memory;
 mod restore;
 mod revocation;
 mod scim;

@@ -169,7 +169,7 @@ fn evaluate_item(
         Some(context) => wants_explanation(context.as_object()),
         None => wants_explanation(defaults.context.as_ref()),
     };
-    let parsed = from_json_value::<Item>(Value::Object(item))
+    let parsed = from_json_value::<Item>(&Value::Object(item))
         .and_then(|item| item.with_defaults(defaults).into_request());
     match parsed {
         Ok(question) => evaluate(&question),

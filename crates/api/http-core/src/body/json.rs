@@ -1,5 +1,5 @@
-//! The syntax of a body: JSON of limited depth, in which no object has a key twice. Texts are borrowed from the body
-//! unless they contain escapes, and objects are plain lists, so that reading allocates little and hashes nothing.
+//! The syntax of a body: JSON of limited depth, in which no object has a key twice. The check keeps no value, so that
+//! a long list costs no memory here.
 
 use crate::problem::Problem;
 use charter_input::{RESERVED_KEY, has_reserved_key};
@@ -7,7 +7,6 @@ use serde::{
     Deserializer,
     de::{self, DeserializeSeed, MapAccess, SeqAccess, Visitor},
 };
-use serde_json::{Number, Value};
 use std::{
     borrow::Cow,
     cell::{Cell, RefCell},
@@ -22,35 +21,6 @@ const SHOWN_CHARS_MAX: usize = 256;
 /// A key is compared with at most this many others. The further keys of an object are kept in a set.
 const COMPARED_KEYS_MAX: usize = 16;
 
-/// A JSON value.
-#[derive(Debug, PartialEq)]
-pub(super) enum Json<'a> {
-    Null,
-    Bool(bool),
-    Number(Number),
-    Text(Cow<'a, str>),
-    Array(Vec<Json<'a>>),
-    Object(Members<'a>),
-}
-
-/// The members of an object, in the order of the body.
-pub(super) type Members<'a> = Vec<(Cow<'a, str>, Json<'a>)>;
-
-impl From<Value> for Json<'_> {
-    fn from(value: Value) -> Self {
-        match value {
-            Value::Null => Self::Null,
-            Value::Bool(value) => Self::Bool(value),
-            Value::Number(number) => Self::Number(number),
-            Value::String(text) => Self::Text(text.into()),
-            Value::Array(items) => Self::Array(items.into_iter().map(Self::from).collect()),
-            Value::Object(members) => Self::Object(
-                members.into_iter().map(|(key, value)| (Cow::Owned(key), Self::from(value))).collect(),
-            ),
-        }
-    }
-}
-
 /// Returns a key or a path as an error shows it.
 pub(super) fn escaped(text: &str) -> String {
     text.chars().take(SHOWN_CHARS_MAX).flat_map(char::escape_debug).collect()
@@ -64,20 +34,15 @@ pub(super) fn refuse_reserved_key(bytes: &[u8]) -> Result<(), Problem> {
     Ok(())
 }
 
-/// Parses a body and refuses an object that has a key twice.
-pub(super) fn parse_unique(bytes: &[u8]) -> Result<Json<'_>, Problem> {
-    parse_limited(bytes, usize::MAX)
-}
-
-/// Also limits the number of values, each of which takes far more memory than text.
-pub(super) fn parse_limited(bytes: &[u8], values_max: usize) -> Result<Json<'_>, Problem> {
+/// Checks the syntax of a body, and the number of its values.
+pub(super) fn check_syntax(bytes: &[u8], values_max: usize) -> Result<(), Problem> {
     refuse_reserved_key(bytes)?;
     let syntax_error = RefCell::new(None);
     let values_left = Cell::new(values_max);
     let mut reader = serde_json::Deserializer::from_slice(bytes);
     let unique = UniqueKeys { syntax_error: &syntax_error, values_left: &values_left, depth: 0 };
-    let value = unique.deserialize(&mut reader).and_then(|value| reader.end().map(|()| value));
-    value.map_err(|error| match syntax_error.into_inner() {
+    let checked = unique.deserialize(&mut reader).and_then(|()| reader.end());
+    checked.map_err(|error| match syntax_error.into_inner() {
         Some(SyntaxError::DuplicateKey(key)) => Problem::duplicate_member(&escaped(&key)),
         Some(SyntaxError::TooDeep) => {
             Problem::malformed(format!("the body is nested deeper than {DEPTH_LEVELS_MAX} levels"))
@@ -117,9 +82,9 @@ impl UniqueKeys<'_> {
 }
 
 impl<'de> DeserializeSeed<'de> for UniqueKeys<'_> {
-    type Value = Json<'de>;
+    type Value = ();
 
-    fn deserialize<D: Deserializer<'de>>(self, deserializer: D) -> Result<Json<'de>, D::Error> {
+    fn deserialize<D: Deserializer<'de>>(self, deserializer: D) -> Result<(), D::Error> {
         #[cfg(test)]
         count_visit();
         let Some(left) = self.values_left.get().checked_sub(1) else {
@@ -132,64 +97,59 @@ impl<'de> DeserializeSeed<'de> for UniqueKeys<'_> {
 }
 
 impl<'de> Visitor<'de> for UniqueKeys<'_> {
-    type Value = Json<'de>;
+    type Value = ();
 
     fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str("JSON")
     }
 
-    fn visit_unit<E>(self) -> Result<Json<'de>, E> {
-        Ok(Json::Null)
+    fn visit_unit<E>(self) -> Result<(), E> {
+        Ok(())
     }
 
-    fn visit_bool<E>(self, value: bool) -> Result<Json<'de>, E> {
-        Ok(Json::Bool(value))
+    fn visit_bool<E>(self, _: bool) -> Result<(), E> {
+        Ok(())
     }
 
-    fn visit_i64<E>(self, value: i64) -> Result<Json<'de>, E> {
-        Ok(Json::Number(value.into()))
+    fn visit_i64<E>(self, _: i64) -> Result<(), E> {
+        Ok(())
     }
 
-    fn visit_u64<E>(self, value: u64) -> Result<Json<'de>, E> {
-        Ok(Json::Number(value.into()))
+    fn visit_u64<E>(self, _: u64) -> Result<(), E> {
+        Ok(())
     }
 
-    fn visit_f64<E>(self, value: f64) -> Result<Json<'de>, E> {
-        Ok(Number::from_f64(value).map_or(Json::Null, Json::Number))
+    fn visit_f64<E>(self, _: f64) -> Result<(), E> {
+        Ok(())
     }
 
-    fn visit_str<E>(self, value: &str) -> Result<Json<'de>, E> {
-        Ok(Json::Text(Cow::Owned(value.to_owned())))
+    fn visit_str<E>(self, _: &str) -> Result<(), E> {
+        Ok(())
     }
 
-    fn visit_borrowed_str<E>(self, value: &'de str) -> Result<Json<'de>, E> {
-        Ok(Json::Text(Cow::Borrowed(value)))
-    }
-
-    fn visit_seq<A: SeqAccess<'de>>(self, mut items: A) -> Result<Json<'de>, A::Error> {
+    fn visit_seq<A: SeqAccess<'de>>(self, mut items: A) -> Result<(), A::Error> {
         let below = self.below()?;
-        let mut array = Vec::new();
-        while let Some(item) = items.next_element_seed(below)? {
-            array.push(item);
-        }
-        Ok(Json::Array(array))
+        while items.next_element_seed(below)?.is_some() {}
+        Ok(())
     }
 
-    fn visit_map<A: MapAccess<'de>>(self, mut members: A) -> Result<Json<'de>, A::Error> {
+    fn visit_map<A: MapAccess<'de>>(self, mut members: A) -> Result<(), A::Error> {
         let below = self.below()?;
-        let mut object = Members::new();
-        let mut keys = BTreeSet::new();
+        let mut first_keys = Vec::new();
+        let mut further_keys = BTreeSet::new();
         while let Some(key) = members.next_key_seed(Key)? {
-            let value = members.next_value_seed(below)?;
-            let is_duplicate = object.iter().take(COMPARED_KEYS_MAX).any(|(known, _)| *known == key)
-                || (object.len() >= COMPARED_KEYS_MAX && !keys.insert(key.clone()));
-            if is_duplicate {
+            members.next_value_seed(below)?;
+            if first_keys.contains(&key) || further_keys.contains(&key) {
                 *self.syntax_error.borrow_mut() = Some(SyntaxError::DuplicateKey(key.into_owned()));
                 return Err(de::Error::custom("a key twice"));
             }
-            object.push((key, value));
+            if first_keys.len() < COMPARED_KEYS_MAX {
+                first_keys.push(key);
+            } else {
+                further_keys.insert(key);
+            }
         }
-        Ok(Json::Object(object))
+        Ok(())
     }
 }
 

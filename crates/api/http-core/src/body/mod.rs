@@ -5,7 +5,9 @@
 //! 415, and a body that does not arrive in time 408.
 
 mod json;
+mod reader;
 mod strict;
+mod tokens;
 
 use crate::{codes, digest::digest, problem::Problem};
 use axum::{
@@ -15,16 +17,18 @@ use axum::{
 };
 use charter_events::Hash;
 use futures_util::poll;
-use json::{parse_limited, refuse_reserved_key};
-use serde::de::DeserializeOwned;
+use json::{check_syntax, refuse_reserved_key};
+use serde::de::{DeserializeOwned, IgnoredAny};
 use serde_json::{Map, Value};
 use std::{
     borrow::Cow,
+    collections::BTreeMap,
     future::poll_fn,
     pin::{Pin, pin},
     task::Poll,
     time::Duration,
 };
+use strict::{SCIM_MEMORY_PER_BYTE, parse_within};
 
 pub use strict::{from_json_value, parse, parse_large};
 
@@ -106,7 +110,7 @@ impl<S: Sync> FromRequest<S> for ScimBody {
     async fn from_request(request: Request, _: &S) -> Result<Self, Problem> {
         content_type(request.headers(), &["application/scim+json", "application/json"])?;
         let (bytes, hash) = read_bytes(request).await?;
-        Ok(Self { members: parse(&bytes)?, hash })
+        Ok(Self { members: parse_within(&bytes, usize::MAX, SCIM_MEMORY_PER_BYTE)?, hash })
     }
 }
 
@@ -191,7 +195,7 @@ pub async fn read_bytes(request: Request) -> Result<(Bytes, Hash), Problem> {
     }
     let (bytes, _) = collect_in_time(body, bytes_max, |_| true).await?;
     if bytes.len() > BODY_BYTES_MAX {
-        parse_limited(&bytes, LARGE_BODY_VALUES_MAX)?;
+        check_syntax(&bytes, LARGE_BODY_VALUES_MAX)?;
     }
     // The hash and some handlers read these bytes without the strict reader.
     refuse_reserved_key(&bytes)?;
@@ -199,7 +203,7 @@ pub async fn read_bytes(request: Request) -> Result<(Bytes, Hash), Problem> {
         return Ok((bytes, Hash::default()));
     }
     let target = parts.uri.path_and_query().map(|p| p.as_str()).unwrap_or_default();
-    let hash = request_hash(parts.method.as_str(), target, &bytes);
+    let hash = request_hash(parts.method.as_str(), target, &bytes)?;
     Ok((bytes, hash))
 }
 
@@ -231,8 +235,8 @@ pub async fn read_upload(
 }
 
 /// Returns the hash by which a repeated request is recognised.
-fn request_hash(method: &str, target: &str, body: &[u8]) -> Hash {
-    Hash::new(digest(&[method.as_bytes(), target.as_bytes(), &without_secrets(body)]))
+fn request_hash(method: &str, target: &str, body: &[u8]) -> Result<Hash, Problem> {
+    Ok(Hash::new(digest(&[method.as_bytes(), target.as_bytes(), &without_secrets(body)?])))
 }
 
 /// The members of bodies that hold secrets. Case does not matter, because SCIM ignores it. The hash of a request is
@@ -241,16 +245,17 @@ const SECRET_MEMBERS: [&str; 6] = ["password", "current", "new", "code", "secret
 
 /// Returns the bytes by which a body is recognised: all of them or, if it holds secrets, its members with the secrets
 /// replaced.
-fn without_secrets(bytes: &[u8]) -> Cow<'_, [u8]> {
-    let Ok(Value::Object(mut members)) = serde_json::from_slice(bytes) else { return bytes.into() };
-    let mut found = false;
-    for (name, member) in &mut members {
-        if SECRET_MEMBERS.iter().any(|secret| secret.eq_ignore_ascii_case(name)) {
-            *member = Value::String("secret".to_owned());
-            found = true;
-        }
+fn without_secrets(bytes: &[u8]) -> Result<Cow<'_, [u8]>, Problem> {
+    let is_secret = |name: &str| SECRET_MEMBERS.iter().any(|secret| secret.eq_ignore_ascii_case(name));
+    let names = serde_json::from_slice::<BTreeMap<String, IgnoredAny>>(bytes);
+    if !names.is_ok_and(|names| names.keys().any(|name| is_secret(name))) {
+        return Ok(bytes.into());
     }
-    if found { Value::Object(members).to_string().into_bytes().into() } else { bytes.into() }
+    let mut members: Map<String, Value> = parse(bytes)?;
+    for (_, member) in members.iter_mut().filter(|(name, _)| is_secret(name)) {
+        *member = Value::String("secret".to_owned());
+    }
+    Ok(Value::Object(members).to_string().into_bytes().into())
 }
 
 /// A body in memory.
@@ -337,6 +342,7 @@ mod tests {
 
     #[test]
     fn body_hash_ignores_only_secret_values() {
+        let without_secrets = |body: &[u8]| without_secrets(body).unwrap().into_owned();
         let a = br#"{"username": "bob", "password": "first of many"}"#;
         let b = br#"{"username": "bob", "password": "another one"}"#;
         let c = br#"{"username": "eve", "password": "first of many"}"#;
@@ -405,8 +411,10 @@ mod tests {
         for method in ["", "P", "PO", "POST"] {
             for target in ["", "/", "/a", "/a{}", "ST/", "OST", "\0"] {
                 for body in bodies {
-                    let known =
-                        seen.insert(request_hash(method, target, body.as_bytes()), (method, target, body));
+                    let known = seen.insert(
+                        request_hash(method, target, body.as_bytes()).unwrap(),
+                        (method, target, body),
+                    );
                     assert_eq!(known, None, "the same as {method} {target} {body}");
                 }
             }

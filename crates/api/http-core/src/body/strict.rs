@@ -1,25 +1,33 @@
 //! Strict JSON: a duplicate key at any level, an array in place of an object, and a number that would lose a digit are
 //! refused. Every error has the path of its member.
 
-use super::json::{Json, Members, escaped, parse_limited, parse_unique};
+use super::{
+    json::{check_syntax, escaped},
+    reader::Reader,
+};
 use crate::{
     codes::{self, ErrorCode},
     problem::Problem,
 };
-use serde::{
-    Deserializer,
-    de::{self, DeserializeOwned, DeserializeSeed, MapAccess, SeqAccess, Visitor, value::StrDeserializer},
-    forward_to_deserialize_any,
-};
+use charter_commands::Code;
+use serde::de::{self, DeserializeOwned};
 use serde_json::Value;
-use std::{borrow::Cow, fmt, iter::Enumerate, vec};
+use std::fmt;
+
+/// How much memory a parsed body may take for each of its bytes. With the body itself, that stays below 16.
+const MEMORY_PER_BYTE: usize = 13;
+/// SCIM keeps each member of a group in a map of its own, and its largest valid messages need this much.
+pub(super) const SCIM_MEMORY_PER_BYTE: usize = 20;
+/// A shorter body may take as much memory as a body of this size, because a valid list of short items needs that.
+const COUNTED_BYTES_MIN: usize = 512 * 1024;
 
 /// Parses a body.
 ///
 /// # Errors
-/// 400, if it is no JSON, nests too deep or has a duplicate key; 422 with the field, if it does not fit `T`.
+/// 400, if it is no JSON, nests too deep or has a duplicate key; 422 with the field, if it does not fit `T`, or has so
+/// many items that they would take too much memory.
 pub fn parse<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, Problem> {
-    T::deserialize(parse_unique(bytes)?).map_err(MemberError::into_problem)
+    parse_large(bytes, usize::MAX)
 }
 
 /// Parses a body beyond the usual size, with at most this many JSON values.
@@ -27,15 +35,26 @@ pub fn parse<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, Problem> {
 /// # Errors
 /// As [`parse`], and 400 for more values.
 pub fn parse_large<T: DeserializeOwned>(bytes: &[u8], values_max: usize) -> Result<T, Problem> {
-    T::deserialize(parse_limited(bytes, values_max)?).map_err(MemberError::into_problem)
+    parse_within(bytes, values_max, MEMORY_PER_BYTE)
+}
+
+pub(super) fn parse_within<T: DeserializeOwned>(
+    bytes: &[u8],
+    values_max: usize,
+    memory_per_byte: usize,
+) -> Result<T, Problem> {
+    check_syntax(bytes, values_max)?;
+    let mut reader = Reader::new(bytes, bytes.len().max(COUNTED_BYTES_MIN).saturating_mul(memory_per_byte));
+    T::deserialize(&mut reader).map_err(MemberError::into_problem)
 }
 
 /// Converts a part of a body that was already parsed as JSON.
 ///
 /// # Errors
 /// 422 with the field, if it does not fit `T`.
-pub fn from_json_value<T: DeserializeOwned>(value: Value) -> Result<T, Problem> {
-    T::deserialize(Json::from(value)).map_err(MemberError::into_problem)
+pub fn from_json_value<T: DeserializeOwned>(value: &Value) -> Result<T, Problem> {
+    let text = value.to_string();
+    T::deserialize(&mut Reader::new(text.as_bytes(), usize::MAX)).map_err(MemberError::into_problem)
 }
 
 fn join(path: &str, member: Option<&str>) -> String {
@@ -74,12 +93,17 @@ impl MemberError {
         Self(Box::new(MemberErrorData { code, message, member, path: String::new() }))
     }
 
-    fn below_key(mut self, key: &str) -> Self {
+    pub(super) fn too_many_items() -> Self {
+        let message = "the body has too many items: send them in several requests".to_owned();
+        Self::new(Code::LimitExceeded.into(), message, None)
+    }
+
+    pub(super) fn below_key(mut self, key: &str) -> Self {
         self.0.path = format!(".{key}{}", self.0.path);
         self
     }
 
-    fn below_index(mut self, index: usize) -> Self {
+    pub(super) fn below_index(mut self, index: usize) -> Self {
         self.0.path = format!("[{index}]{}", self.0.path);
         self
     }
@@ -105,6 +129,10 @@ impl de::Error for MemberError {
         Self::new(codes::INVALID_TYPE, format!("must be {expected}, not {found}"), None)
     }
 
+    fn invalid_length(_: usize, expected: &dyn de::Expected) -> Self {
+        Self::new(Code::LimitExceeded.into(), format!("must have {expected}"), None)
+    }
+
     fn unknown_variant(_: &str, expected: &'static [&'static str]) -> Self {
         let message = format!("must be one of `{}`", expected.join("`, `"));
         Self::new(codes::INVALID_VALUE, message, None)
@@ -121,134 +149,6 @@ impl de::Error for MemberError {
 
     fn missing_field(field: &'static str) -> Self {
         Self::new(codes::MISSING_MEMBER, "this member is required".to_owned(), Some(field))
-    }
-}
-
-/// Hands out the items of an array.
-struct ItemReader<'a>(Enumerate<vec::IntoIter<Json<'a>>>);
-
-impl<'de> SeqAccess<'de> for ItemReader<'de> {
-    type Error = MemberError;
-
-    fn next_element_seed<T: DeserializeSeed<'de>>(
-        &mut self,
-        seed: T,
-    ) -> Result<Option<T::Value>, MemberError> {
-        let Some((index, item)) = self.0.next() else { return Ok(None) };
-        seed.deserialize(item).map(Some).map_err(|error| error.below_index(index))
-    }
-
-    fn size_hint(&self) -> Option<usize> {
-        Some(self.0.len())
-    }
-}
-
-/// Hands out the members of an object.
-struct MemberReader<'a> {
-    rest: vec::IntoIter<(Cow<'a, str>, Json<'a>)>,
-    /// The member whose key was read, and whose value was not.
-    current: Option<(Cow<'a, str>, Json<'a>)>,
-}
-
-impl<'a> MemberReader<'a> {
-    fn new(members: Members<'a>) -> Self {
-        Self { rest: members.into_iter(), current: None }
-    }
-}
-
-impl<'de> MapAccess<'de> for MemberReader<'de> {
-    type Error = MemberError;
-
-    fn next_key_seed<K: DeserializeSeed<'de>>(&mut self, seed: K) -> Result<Option<K::Value>, MemberError> {
-        self.current = self.rest.next();
-        let Some((key, _)) = &self.current else { return Ok(None) };
-        seed.deserialize(StrDeserializer::<MemberError>::new(key))
-            .map(Some)
-            .map_err(|error| error.below_key(key))
-    }
-
-    fn next_value_seed<V: DeserializeSeed<'de>>(&mut self, seed: V) -> Result<V::Value, MemberError> {
-        let Some((key, value)) = self.current.take() else {
-            return Err(de::Error::custom("a value has no key"));
-        };
-        seed.deserialize(value).map_err(|error| error.below_key(&key))
-    }
-}
-
-/// Derived code alone would also accept an array in place of an object.
-impl<'de> Deserializer<'de> for Json<'de> {
-    type Error = MemberError;
-
-    fn deserialize_any<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, MemberError> {
-        #[cfg(test)]
-        super::json::count_visit();
-        match self {
-            Json::Null => visitor.visit_unit(),
-            Json::Bool(value) => visitor.visit_bool(value),
-            Json::Number(number) => match (number.as_u64(), number.as_i64(), number.as_f64()) {
-                (Some(number), _, _) => visitor.visit_u64(number),
-                (_, Some(number), _) => visitor.visit_i64(number),
-                (_, _, Some(number)) => visitor.visit_f64(number),
-                (None, None, None) => Err(de::Error::custom("the number is out of range")),
-            },
-            Json::Text(Cow::Borrowed(text)) => visitor.visit_borrowed_str(text),
-            Json::Text(Cow::Owned(text)) => visitor.visit_string(text),
-            Json::Array(items) => visitor.visit_seq(ItemReader(items.into_iter().enumerate())),
-            Json::Object(members) => visitor.visit_map(MemberReader::new(members)),
-        }
-    }
-
-    fn deserialize_option<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, MemberError> {
-        if matches!(self, Json::Null) { visitor.visit_none() } else { visitor.visit_some(self) }
-    }
-
-    fn deserialize_newtype_struct<V: Visitor<'de>>(
-        self,
-        _: &'static str,
-        visitor: V,
-    ) -> Result<V::Value, MemberError> {
-        visitor.visit_newtype_struct(self)
-    }
-
-    fn deserialize_struct<V: Visitor<'de>>(
-        self,
-        _: &'static str,
-        _: &'static [&'static str],
-        visitor: V,
-    ) -> Result<V::Value, MemberError> {
-        match self {
-            Json::Array(_) => Err(de::Error::invalid_type(de::Unexpected::Seq, &"an object")),
-            Json::Object(_) => self.deserialize_any(visitor),
-            other => Err(de::Error::invalid_type(unexpected(&other), &"an object")),
-        }
-    }
-
-    fn deserialize_enum<V: Visitor<'de>>(
-        self,
-        _: &'static str,
-        _: &'static [&'static str],
-        visitor: V,
-    ) -> Result<V::Value, MemberError> {
-        match &self {
-            Json::Text(text) => visitor.visit_enum(StrDeserializer::new(text)),
-            other => Err(de::Error::invalid_type(unexpected(other), &"text")),
-        }
-    }
-
-    forward_to_deserialize_any! {
-        bool i8 i16 i32 i64 i128 u8 u16 u32 u64 u128 f32 f64 char str string bytes byte_buf
-        unit unit_struct seq tuple tuple_struct map identifier ignored_any
-    }
-}
-
-fn unexpected<'a>(value: &'a Json<'_>) -> de::Unexpected<'a> {
-    match value {
-        Json::Null => de::Unexpected::Unit,
-        Json::Bool(value) => de::Unexpected::Bool(*value),
-        Json::Number(_) => de::Unexpected::Other("number"),
-        Json::Text(text) => de::Unexpected::Str(text),
-        Json::Array(_) => de::Unexpected::Seq,
-        Json::Object(_) => de::Unexpected::Map,
     }
 }
 
@@ -380,7 +280,7 @@ mod tests {
         for (name, of, values) in shapes {
             for (power, body) in doubling_bodies(of).into_iter().enumerate() {
                 VISITS.set(0);
-                parse::<Value>(body.as_bytes()).unwrap();
+                parse::<de::IgnoredAny>(body.as_bytes()).unwrap();
                 assert_eq!(VISITS.get(), 2 * values(1 << power), "{name}: {} bytes", body.len());
             }
         }
@@ -399,6 +299,23 @@ mod tests {
         VISITS.set(0);
         assert!(parse_large::<Value>(format!("[{}0]", "0,".repeat(1_000)).as_bytes(), 5).is_err());
         assert_eq!(VISITS.get(), 6);
+    }
+
+    #[test]
+    fn body_is_read_as_serde_json_reads_it() {
+        let body = r#" { "a" : [ null , true,false,-1,1.5e3,18446744073709551615 , "]\",:\u00e9" ,[ ],{ },[[{"":{}}]] ] ,"null":null}
+"#;
+        assert_eq!(parse::<Value>(body.as_bytes()).unwrap(), serde_json::from_str::<Value>(body).unwrap());
+    }
+
+    #[test]
+    fn list_is_refused_once_its_items_take_too_much_memory() {
+        let body =
+            |count| format!(r#"{{"name":"a","below":[{}{{"name":""}}]}}"#, r#"{"name":""},"#.repeat(count));
+        assert!(parse::<Sample>(body(10_000).as_bytes()).is_ok());
+        assert_eq!(error_of(&body(80_000)), (422, "limit_exceeded".to_owned(), Some("below".to_owned())));
+        let short_names = format!("[{}\"\"]", "\"12\",".repeat(200_000));
+        assert_eq!(parse::<Vec<String>>(short_names.as_bytes()).unwrap().len(), 200_001);
     }
 
     #[test]

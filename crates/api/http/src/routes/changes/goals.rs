@@ -16,9 +16,9 @@ use charter_api_types as dto;
 use charter_commands::{
     Code, ScheduleDeletion,
     goals::{
-        AccessGoal, CHANGES_MAX, CeilingGoal, ContentName, CustomerGoal, CustomerMember, FirstAdministrator,
-        Goal, GrantGoal, Leaver, Membership, ObjectGoal, ObjectName, OwnedObjects, RoleGoal, RoleName,
-        SubjectName, UserRemoval,
+        AccessGoal, CeilingGoal, ContentName, CustomerGoal, CustomerMember, FirstAdministrator, Goal,
+        GrantGoal, Leaver, Membership, ObjectGoal, ObjectName, OwnedObjects, RoleGoal, RoleName, SubjectName,
+        UserRemoval,
     },
 };
 use charter_control::WantedUser;
@@ -58,10 +58,6 @@ impl<'a> Goals<'a> {
         request: &'a AuthenticatedRequest,
         items: &[ChangeItem],
     ) -> Result<Vec<PlannedGoal>, Problem> {
-        if items.len() > CHANGES_MAX {
-            let detail = format!("must have at most {CHANGES_MAX} items");
-            return Err(Problem::invalid_member(Code::LimitExceeded, "changes", detail));
-        }
         let mut goals = Self::new(request);
         let mut planned = Vec::with_capacity(items.len());
         for (index, item) in items.iter().enumerate() {

@@ -3,6 +3,7 @@
 //! `charter_api_types` has structs of the same names with fewer members. Programs build those with struct literals, so
 //! they can't gain a member.
 
+use super::item_list::ItemList;
 use charter_api_types::{self as dto, required};
 use charter_events::{
     DisplayName, ExternalId, ObjectType, Pattern, PermissionKey, QualifiedSlug, Slug, Timestamp,
@@ -15,8 +16,8 @@ use utoipa::ToSchema;
 #[serde(deny_unknown_fields)]
 pub(crate) struct ChangesRequest {
     /// The items, 1 to 1,000. Each may name what an earlier one creates.
-    #[schema(min_items = 1, max_items = 1000)]
-    pub(super) changes: Vec<ChangeItem>,
+    #[schema(value_type = Vec<ChangeItem>, min_items = 1, max_items = 1000)]
+    pub(super) changes: ItemList,
     /// Whether to say only what each item would do.
     #[serde(default)]
     pub(super) dry_run: bool,

@@ -1,11 +1,13 @@
 //! The routes that state a goal: many changes at once, and one object.
 
 mod goals;
+mod item_list;
 mod items;
 mod problems;
 mod results;
 
 pub(super) use goals::{Goals, PlannedGoal};
+pub(super) use item_list::ItemList;
 pub(super) use items::ChangeItem;
 pub(super) use problems::{in_item, named_in};
 pub(super) use results::to_outcome;

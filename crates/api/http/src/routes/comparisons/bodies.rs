@@ -1,6 +1,6 @@
 //! The request and the response of a comparison.
 
-use crate::routes::changes::ChangeItem;
+use crate::routes::changes::{ChangeItem, ItemList};
 use charter_api_types as dto;
 use charter_commands::goals::comparison::Kind;
 use charter_events::{ObjectType, Offset};
@@ -39,8 +39,8 @@ pub(crate) struct ComparisonRequest {
     /// The cursor of the previous response.
     pub(super) cursor: Option<String>,
     /// The next page of the statement: up to 1,000 items, each after what it names.
-    #[schema(max_items = 1000)]
-    pub(super) changes: Option<Vec<ChangeItem>>,
+    #[schema(value_type = Option<Vec<ChangeItem>>, max_items = 1000)]
+    pub(super) changes: Option<ItemList>,
     /// The receipts of all pages, in order. They end the statement.
     pub(super) receipts: Option<Vec<String>>,
 }
