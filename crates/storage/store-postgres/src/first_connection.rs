@@ -64,7 +64,8 @@ fn refused(url: &SecretUrl, error: sqlx::Error) -> StoreError {
     let message = error::first_line(&error);
     let tls_failed = |why: &dyn std::fmt::Display| {
         format!(
-            "TLS with `{server}` failed ({why}): check `sslmode`; `sslrootcert=FILE` names a private authority"
+            "TLS with `{server}` failed ({why}): check `sslmode`, which is `verify-full` for another host unless the \
+             address sets it; `sslrootcert=FILE` names a private authority"
         )
     };
     let why = match &error {

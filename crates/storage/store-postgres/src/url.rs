@@ -29,10 +29,12 @@ const PARAMETERS: [&str; 12] = [
 /// The address of a PostgreSQL database: `postgres://user:password@host:5432/database?sslmode=verify-full`.
 ///
 /// Parts that are missing come from the environment, as for `psql` (`PGHOST`, `PGPASSWORD`, `~/.pgpass` …). It is
-/// displayed without its password and parameters.
+/// displayed without its password and parameters. Unlike for `psql`, a missing `sslmode` means `verify-full` if the
+/// server is on another host or an authority is named, because the connection carries keys and password hashes.
 #[derive(Clone)]
 pub struct SecretUrl {
     options: PgConnectOptions,
+    is_remote: bool,
     /// Whether the address itself contains the role.
     names_role: bool,
     names_password: bool,
@@ -88,12 +90,9 @@ impl SecretUrl {
     /// Whether the connection may be unencrypted: the server is on another host, and the address does not require
     /// encryption.
     pub(crate) fn may_be_unencrypted(&self) -> bool {
-        let host = self.options.get_host();
-        let address = host.trim_matches(['[', ']']).parse();
-        let is_local = host == "localhost" || address.is_ok_and(|address: IpAddr| address.is_loopback());
         let mode = self.options.get_ssl_mode();
         let unencrypted = matches!(mode, PgSslMode::Disable | PgSslMode::Allow | PgSslMode::Prefer);
-        unencrypted && !is_local && !is_socket(&self.options)
+        unencrypted && self.is_remote
     }
 
     /// Whether an authority is named although `sslmode=disable` turns TLS off.
@@ -143,9 +142,27 @@ impl FromStr for SecretUrl {
         })?;
         let (names_role, names_password) = named_credentials(text, query);
         let authority = named_authority(query);
+        let names_mode = parameter(query, "sslmode").is_some()
+            || std::env::var("PGSSLMODE").is_ok_and(|it| !it.is_empty());
+        let is_remote = !is_socket(&options) && !is_loopback(&options, query);
+        let is_verified_by_default = is_remote || (authority.is_some() && !is_socket(&options));
+        let options = if is_verified_by_default && !names_mode {
+            options.ssl_mode(PgSslMode::VerifyFull)
+        } else {
+            options
+        };
         let options = verifying(options, authority.as_deref());
-        Ok(Self { options, names_role, names_password, names_authority: authority.is_some() })
+        Ok(Self { options, is_remote, names_role, names_password, names_authority: authority.is_some() })
     }
+}
+
+/// The connection goes to `hostaddr` if there is one, whatever the host's name is.
+fn is_loopback(options: &PgConnectOptions, query: &str) -> bool {
+    let address =
+        parameter(query, "hostaddr").map(str::to_owned).or_else(|| std::env::var("PGHOSTADDR").ok());
+    let host = address.as_deref().filter(|it| !it.is_empty()).unwrap_or_else(|| options.get_host());
+    host == "localhost"
+        || host.trim_matches(['[', ']']).parse().is_ok_and(|address: IpAddr| address.is_loopback())
 }
 
 fn is_socket(options: &PgConnectOptions) -> bool {
@@ -251,7 +268,7 @@ mod tests {
     #[test]
     fn remote_connection_without_tls_may_be_unencrypted() {
         for (text, expected) in [
-            ("postgres://ann@db.example/charter", true),
+            ("postgres://ann@db.example/charter", false),
             ("postgres://ann@db.example/charter?sslmode=prefer", true),
             ("postgres://ann@10.1.2.3/charter?sslmode=disable", true),
             ("postgres://ann@db.example/charter?sslmode=require", false),
@@ -266,9 +283,16 @@ mod tests {
     }
 
     #[test]
-    fn named_authority_makes_the_connection_verify() {
+    fn other_host_or_named_authority_makes_the_connection_verify() {
         for (rest, expected) in [
-            ("db.example/charter?sslrootcert=ca.pem", "VerifyCa"),
+            ("db.example/charter", "VerifyFull"),
+            ("10.1.2.3/charter", "VerifyFull"),
+            ("localhost/charter?host=db.example", "VerifyFull"),
+            ("localhost/charter?hostaddr=10.1.2.3", "VerifyFull"),
+            ("127.0.0.1/charter", "Prefer"),
+            ("127.0.0.1/charter?sslrootcert=ca.pem", "VerifyFull"),
+            ("db.example/charter?sslmode=prefer", "Prefer"),
+            ("db.example/charter?sslrootcert=ca.pem", "VerifyFull"),
             ("db.example/charter?sslmode=allow&sslrootcert=ca.pem", "VerifyCa"),
             ("db.example/charter?sslrootcert=ca.pem&sslmode=require", "VerifyCa"),
             ("db.example/charter?sslmode=verify-full&sslrootcert=ca.pem", "VerifyFull"),

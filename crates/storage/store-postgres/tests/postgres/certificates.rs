@@ -85,7 +85,8 @@ async fn named_authority_is_verified_in_every_mode_with_tls() {
     fixture.issue("server", "db.example", &right);
     fixture.turn_tls_on().await;
 
-    for mode in ["", "sslmode=allow&", "sslmode=prefer&", "sslmode=require&", "sslmode=verify-ca&"] {
+    fixture.assert_refused("sslrootcert=@right.pem", "not valid for name").await;
+    for mode in ["sslmode=allow&", "sslmode=prefer&", "sslmode=require&", "sslmode=verify-ca&"] {
         fixture.assert_refused(&format!("{mode}sslrootcert=@wrong.pem"), "UnknownIssuer").await;
         fixture.assert_refused(&format!("{mode}sslrootcert=system"), "UnknownIssuer").await;
         fixture.assert_refused(&format!("{mode}sslrootcert=@missing.pem"), "is missing").await;
