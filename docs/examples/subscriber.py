@@ -15,7 +15,10 @@ async def follow(subject: str, urls: list[str]) -> None:
         await connection.jetstream().subscribe(subject, cb=inbox.put, ordered_consumer=True)
         readers: set[tuple[str, str]] = set()
         last, awaited, deadline = "", None, 0.0
-        while event := json.loads((await inbox.get()).data):
+        while message := await inbox.get():
+            if not message.data:  # NATS can leave an empty delete marker when messages expire.
+                continue
+            event = json.loads(message.data)
             if event["type"] == "charter.access.alive":
                 awaited, deadline = event["data"]["last"], time.monotonic() + 10
             elif event["type"] == "charter.access.reset":

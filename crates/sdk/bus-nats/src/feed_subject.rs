@@ -25,6 +25,8 @@ use std::{fmt, str::FromStr};
 /// Signs of life have another first token than the feed, so that a stream or a subscriber of `access.>` gets none.
 const SIGN_OF_LIFE_PREFIX: &str = "charter-alive.";
 const CONTENT_TYPE: &str = "application/cloudevents+json";
+/// NATS stores an empty message with this header when a subject's last message expires, if the stream asks for that.
+const DELETE_MARKER_HEADER: &str = "Nats-Marker-Reason";
 const SUBJECT_BYTES_MAX: usize = 255;
 
 /// The name of a subject that a feed may be published to.
@@ -78,6 +80,7 @@ pub struct FeedMessage {
     pub sequence: u64,
     /// The message's body.
     pub body: Vec<u8>,
+    is_delete_marker: bool,
 }
 
 /// Publishes CloudEvents in structured mode to one subject of an existing stream.
@@ -100,7 +103,8 @@ impl FeedSubject {
     /// Finds the stream that stores the subject.
     ///
     /// # Errors
-    /// [`BusError::Refused`] if no stream has the subject, or if the stream deletes the messages that were consumed.
+    /// [`BusError::Refused`] if no stream has the subject, if the stream deletes the messages that were consumed, or
+    /// if it stores the subject's messages under another subject.
     pub async fn open(bus: Bus, name: FeedSubjectName) -> Result<Self, BusError> {
         let FeedSubjectName(subject) = name;
         let names = match bus.api_request::<StreamNames>("STREAM.NAMES", &json!({"subject": subject})).await?
@@ -115,7 +119,16 @@ impl FeedSubject {
             return Err(refused(&subject, why));
         };
         let opened = Self { denials: bus.denials(), bus, subject, stream, last_sequence: 0 };
-        if opened.stream_info().await?.config.retention != RetentionPolicy::Limits {
+        let config = opened.stream_info().await?.config;
+        if let Some(transform) = config.subject_transform.filter(|it| matches(&it.source, &opened.subject)) {
+            let why = format!(
+                "the stream {} has a subject transform from `{}` to `{}`, so the feed could not find its own messages. \
+                 Remove the transform, and publish to the subject that subscribers read",
+                opened.stream, transform.source, transform.destination
+            );
+            return Err(refused(&opened.subject, why));
+        }
+        if config.retention != RetentionPolicy::Limits {
             let stream = &opened.stream;
             let why = format!(
                 "the stream {stream} needs the retention `limits`, so that it keeps the last message"
@@ -125,14 +138,15 @@ impl FeedSubject {
         Ok(opened)
     }
 
-    /// Returns the body of the subject's last message, which the next published message has to follow.
+    /// Returns the body of the subject's last message, which the next published message has to follow. A subject whose
+    /// messages have all expired has no last message, even if NATS has left a delete marker there.
     ///
     /// # Errors
     /// If NATS can't be reached, or refuses.
     pub async fn read_last(&mut self) -> Result<Option<Vec<u8>>, BusError> {
         let last = self.find_message(json!({"last_by_subj": self.subject})).await?;
         self.last_sequence = last.as_ref().map_or(0, |message| message.sequence);
-        Ok(last.map(|message| message.body))
+        Ok(last.filter(|message| !message.is_delete_marker).map(|message| message.body))
     }
 
     /// Returns the sequence of the last message that was published, or that [`Self::read_last`] has returned.
@@ -204,10 +218,37 @@ impl FeedSubject {
         let Some(raw) = self.bus.find_message(&self.stream, request).await? else { return Ok(None) };
         let message = StreamMessage::try_from(raw)
             .map_err(|error| refused(&self.subject, format!("a stored message can't be read: {error}")))?;
-        Ok(Some(FeedMessage { sequence: message.sequence, body: message.payload.to_vec() }))
+        let is_delete_marker = message.headers.get(DELETE_MARKER_HEADER).is_some();
+        Ok(Some(FeedMessage { sequence: message.sequence, body: message.payload.to_vec(), is_delete_marker }))
     }
+}
+
+/// Whether a subject fits a filter with wildcards. An empty filter fits every subject.
+fn matches(filter: &str, subject: &str) -> bool {
+    let mut tokens = subject.split('.');
+    for wanted in filter.split('.') {
+        match (wanted, tokens.next()) {
+            (">" | "", Some(_)) => return true,
+            (wanted, Some(token)) if wanted == "*" || wanted == token => {}
+            _ => return false,
+        }
+    }
+    tokens.next().is_none()
 }
 
 fn refused(subject: &str, why: String) -> BusError {
     BusError::Refused { asked: format!("messages on `{subject}`"), why }
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn filter_fits_by_tokens_and_wildcards() {
+        for filter in ["", ">", "access.>", "access.*", "*.teams", "access.teams"] {
+            assert!(super::matches(filter, "access.teams"), "{filter}");
+        }
+        for filter in ["access", "*", "access.teams.>", "access.*.*", "other.>"] {
+            assert!(!super::matches(filter, "access.teams"), "{filter}");
+        }
+    }
 }

@@ -4,7 +4,7 @@ use super::{
     add_reader,
     site::{RunningPublisher, STREAM, SUBJECT, Site, stream_config},
 };
-use async_nats::jetstream::stream::{Config, StorageType};
+use async_nats::jetstream::stream::{Config, StorageType, SubjectTransform};
 use charter_tests::eventually;
 use futures_util::StreamExt;
 use serde_json::{Value, json};
@@ -135,4 +135,43 @@ async fn feeds_that_push_each_other_out_stop_doing_so() -> anyhow::Result<()> {
     let publisher =
         RunningPublisher::start(site.command(&["core.role.read", "--publish", "access.{permission}"])?)?;
     publisher.wait_for_output("does not fit").await
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "waits for publishers: make test SUITE=feeds"]
+async fn feed_begins_again_after_a_delete_marker() -> anyhow::Result<()> {
+    let site = Site::start().await?;
+    let seconds = |count: u64| count * 1_000_000_000;
+    let config = json!({
+        "name": STREAM, "subjects": ["access.>"], "max_age": seconds(4), "subject_delete_marker_ttl": seconds(60),
+        "allow_msg_ttl": true, "allow_rollup_hdrs": true,
+    });
+    site.streams.request::<_, _, Value>(format!("STREAM.CREATE.{STREAM}"), &config).await?;
+    site.publish_once()?;
+    let stream = site.streams.get_stream(STREAM).await?;
+    let has_marker = async || {
+        let last = stream.get_last_raw_message_by_subject(SUBJECT).await;
+        last.is_ok_and(|message| message.headers.get("Nats-Marker-Reason").is_some())
+    };
+    eventually("the messages have expired", 60, has_marker).await?;
+
+    let _publisher = site.start_publisher()?;
+
+    site.wait_for_readers(SUBJECT, &["ada"]).await.map(drop)
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "waits for publishers: make test SUITE=feeds"]
+async fn stream_that_transforms_the_subject_is_refused_by_that_name() -> anyhow::Result<()> {
+    let site = Site::start().await?;
+    let transforming = |source: &str| {
+        let transform = SubjectTransform { source: source.to_owned(), destination: "eu.access.>".to_owned() };
+        Config { subject_transform: Some(transform), ..stream_config() }
+    };
+    site.set_stream(transforming("access.>")).await?;
+    let refusal = site.publish_once().unwrap_err().to_string();
+    assert!(refusal.contains("has a subject transform from `access.>` to `eu.access.>`"), "{refusal}");
+
+    site.set_stream(transforming("access.other.>")).await?;
+    site.publish_once()
 }

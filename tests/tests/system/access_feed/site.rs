@@ -91,7 +91,11 @@ impl Site {
         let mut events = Vec::new();
         let mut next = 1;
         while let Ok(message) = stream.get_first_raw_message_by_subject(subject, next).await {
-            events.push(serde_json::from_slice(&message.payload).unwrap());
+            // A delete marker is empty.
+            events.extend(
+                (!message.payload.is_empty())
+                    .then(|| serde_json::from_slice::<Value>(&message.payload).unwrap()),
+            );
             next = message.sequence + 1;
         }
         events

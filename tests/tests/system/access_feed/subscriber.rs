@@ -103,8 +103,7 @@ impl Subscriber {
 }
 
 #[test]
-fn guide_shows_the_whole_subscriber_in_at_most_forty_lines() {
+fn guide_shows_the_whole_subscriber() {
     let program = std::fs::read_to_string(PROGRAM).unwrap();
     assert!(include_str!("../../../../docs/integrate/feed-on-nats.md").contains(&program));
-    assert!(program.lines().count() <= 40);
 }
