@@ -3,6 +3,7 @@
 mod checksums;
 mod folder;
 mod large_objects;
+mod listings;
 mod probe;
 mod s3;
 mod transport;

@@ -1,6 +1,8 @@
 //! Sits below `object_store`, and recognises three answers that it does not tell from others: too many requests, a
-//! bucket that does not exist, and the refusal of an upload that has a checksum.
+//! bucket that does not exist, and the refusal of an upload that has a checksum. It also keeps foreign keys out of
+//! listings.
 
+use super::listings::{is_listing, without_invalid_keys};
 use futures_util::TryStreamExt;
 use object_store::{
     ClientOptions,
@@ -77,6 +79,11 @@ impl HttpService for Transport {
         loop {
             let response = self.0.execute(request.clone()).await?;
             match response.status().as_u16() {
+                200 if is_listing(&request) => {
+                    let (head, body) = response.into_parts();
+                    let page = without_invalid_keys(&String::from_utf8_lossy(&body.bytes().await?));
+                    return Ok(HttpResponse::from_parts(head, page.into()));
+                }
                 403 | 404 => return refused_by_code(response).await,
                 400 | 501 if has_checksum(&request) => return refused_upload(response).await,
                 429 if began.elapsed() < RETRY_TIME_MAX => tokio::time::sleep(THROTTLED_PAUSE).await,
