@@ -140,7 +140,8 @@ run-sqlite-none:
 run-with-services:
 	$(call build-programs,charter charter-services)
 	@echo "The data is kept in $(SERVICES_FOLDER): delete that folder to start with an empty installation."
-	$(if $(filter postgres,$(STORE)),CHARTER_DATA=$${CHARTER_DATA:-$(SERVICES_FOLDER)/charter}) \
+	$(if $(filter postgres,$(STORE)),export CHARTER_DATA=$${CHARTER_DATA:-$(SERVICES_FOLDER)/charter}; \
+	  export CHARTER_BACKUPS=$${CHARTER_BACKUPS:-$$CHARTER_DATA/backups};) \
 	$(SERVICES) --folder $(SERVICES_FOLDER) $(if $(filter sqlite,$(STORE)),--without-postgres) \
 	  $(if $(filter none,$(BUS)),--without-nats) run -- \
 	  bash -c '$(if $(filter postgres,$(STORE)),$(CHARTER) system migrate && )exec $(CHARTER) serve $(SERVE)'

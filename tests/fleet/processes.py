@@ -30,6 +30,13 @@ def drop_database(url: str) -> None:
     run_sql(f"DROP DATABASE {urlsplit(url).path.removeprefix('/')} WITH (FORCE)")
 
 
+def create_wrapping_key(program: str, folder: Path) -> str:
+    file = str(folder / "wrapping.key")
+    command = [program, "system", "keys", "create-wrapping-key", file]
+    subprocess.run(command, check=True, capture_output=True, timeout=PATIENCE_SECONDS)
+    return file
+
+
 def run_sql(statement: str) -> None:
     command = ["psql", "-Xq", "-c", statement, os.environ["CHARTER_TEST_POSTGRES_URL"]]
     subprocess.run(command, check=True, timeout=PATIENCE_SECONDS)

@@ -25,6 +25,7 @@ pub struct Installation {
     agent_addresses: Vec<String>,
     /// By server, how its clock differs, such as `+30m`.
     clock_offsets: Vec<String>,
+    has_default_backups: bool,
 }
 
 impl Installation {
@@ -61,6 +62,7 @@ impl Installation {
             environment: Vec::new(),
             agent_addresses: Vec::new(),
             clock_offsets: Vec::new(),
+            has_default_backups: false,
         })
     }
 
@@ -69,6 +71,13 @@ impl Installation {
     pub fn with_env(mut self, name: &str, value: impl Into<String>) -> Self {
         self.environment.push((name.to_owned(), value.into()));
         self
+    }
+
+    /// Leaves all settings of backups unset. Otherwise there is no schedule and no wrapping key, and no place with
+    /// PostgreSQL, because a scheduled backup appends an event at a moment that a test can't foresee.
+    #[must_use]
+    pub fn with_default_backups(self) -> Self {
+        Self { has_default_backups: true, ..self }
     }
 
     /// Lets each of the first servers accept agents on a port of its own.
@@ -160,6 +169,10 @@ impl Installation {
         command.env("HOME", home).env("XDG_CONFIG_HOME", home.join("config"));
         if let Some(database) = &self.database {
             command.env("CHARTER_DATABASE_URL", &database.server_url);
+        }
+        if !self.has_default_backups {
+            command.env("CHARTER_BACKUP_EVERY", "none").env("CHARTER_WRAPPING_KEY_FILE", "none");
+            command.envs(self.database.as_ref().map(|_| ("CHARTER_BACKUPS", "none")));
         }
         command.envs(self.agent_addresses.get(number).map(|address| ("CHARTER_AGENT_LISTEN", address)));
         if let Some(offset) = self.clock_offsets.get(number) {

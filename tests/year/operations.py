@@ -15,7 +15,7 @@ import verdict
 from api import Json
 from company import AUDITOR, TRACKER, Company, Programs
 from expectations import wait_until
-from processes import Server, create_database, drop_database
+from processes import Server, create_database, create_wrapping_key, drop_database
 from results import Result, require, require_same
 
 
@@ -24,6 +24,7 @@ def start_servers(stack: ExitStack, folder: Path, programs: Programs) -> list[Se
         "CHARTER_DATABASE_URL": create_database(),
         "CHARTER_NATS_URL": os.environ["CHARTER_TEST_NATS_URL"],
         "CHARTER_BACKUPS": str(folder / "backups"),
+        "CHARTER_WRAPPING_KEY_FILE": create_wrapping_key(programs.new, folder),
         "CHARTER_BACKUP_EVERY": "1d",
     }
     servers = [Server(stack, folder / name, settings) for name in ["first", "second"]]

@@ -43,7 +43,7 @@ pub(crate) enum System {
     /// Show or rebuild the tables for the history and SQL
     #[command(subcommand)]
     Projections(cmd::host::projections::Verb),
-    /// List or replace the keys of the installation
+    /// List or replace the keys of the installation, or create a wrapping key
     #[command(subcommand)]
     Keys(cmd::host::keys::Verb),
     /// Take, verify or list backups

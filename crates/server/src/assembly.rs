@@ -50,7 +50,7 @@ struct Copies {
 impl Assembly {
     /// Returns `None` if the server was stopped while it waited for an agreement to lost events.
     pub(crate) async fn start(
-        setup: Setup,
+        mut setup: Setup,
         reporter: &Arc<dyn Reporter>,
         mut shutdown: Shutdown,
     ) -> Result<Option<(Self, Banner)>> {
@@ -62,7 +62,7 @@ impl Assembly {
             ));
         }
         bring_up_to_date(location, &setup.options.owner, |text| reporter.warn(text)).await?;
-        let opening = lost_events::open_store(&setup, reporter.as_ref(), &mut shutdown);
+        let opening = lost_events::open_store(&mut setup, reporter.as_ref(), &mut shutdown);
         let Some((store, cleared)) = Box::pin(opening).await? else { return Ok(None) };
         match Parts::start(setup, reporter, &store, cleared, shutdown).await {
             Ok((parts, banner)) => Ok(Some((Self { store, parts }, banner))),
@@ -173,16 +173,17 @@ async fn start_copies_and_features(
     bus: Option<BusConnection>,
 ) -> Result<(Copies, Features)> {
     setup.options.decision_log.start(control, bus.as_ref().map(BusConnection::bus)).await;
-    let backups =
-        setup.options.schedule.start(control, setup.backups.as_ref(), setup.location.is_shared()).await;
-    setup.options.wrapping.warn_if_readable_by_all();
+    let backups = setup.options.schedule.start(control, setup.backups.as_ref(), &setup.location).await;
+    if setup.withholds_backups() {
+        control.report_backups(true);
+    }
     let publisher = match bus {
         Some(bus) => Some(bus.publish(control, setup.options.nats_max_bytes, &backups).await?),
         None => None,
     };
     Ok((
         Copies { publisher, backups },
-        Features::start(&setup.options.features, control, &setup.location).await?,
+        Features::start(&setup.options.features, control, &setup.location, setup.is_copy).await?,
     ))
 }
 
@@ -200,7 +201,7 @@ async fn stop(control: ControlPlane, features: Features, Copies { publisher, bac
 }
 
 fn control_config(
-    Setup { options, location, backups, demo_clock, .. }: &Setup,
+    Setup { options, location, backups, demo_clock, is_copy, .. }: &Setup,
     reporter: &Arc<dyn Reporter>,
 ) -> Result<Config> {
     let reporter = Arc::clone(reporter);
@@ -219,7 +220,7 @@ fn control_config(
     config.backups = backups.clone().map(|place| Arc::new(place) as Arc<dyn Backups>);
     config.decision_log = options.decision_log.config();
     config.wrapping_keys = options.wrapping.keys()?;
-    config.accounts.mailer = options.mail.mailer()?;
+    config.accounts.mailer = options.mail.mailer()?.filter(|_| !is_copy);
     config.accounts.public_url = options.mail.public_url()?.map(|url| url.to_string());
     config.accounts.oidc_issuer = options.oidc.issuer()?;
     config.accounts.oidc_scim_external_id = options.oidc.links_by_scim();

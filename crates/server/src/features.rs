@@ -56,12 +56,13 @@ impl Features {
         args: &FeatureArgs,
         control: &ControlPlane,
         location: &StoreLocation,
+        is_copy: bool,
     ) -> Result<Self> {
         charter_oversight_host::start(control).await;
-        if let Some(endpoint) = args.escalations.webhook()? {
+        if let Some(endpoint) = args.escalations.webhook()?.filter(|_| !is_copy) {
             charter_escalation_host::start_delivery(control, endpoint);
         }
-        let apps = args.apps.start(control).await?;
+        let apps = if is_copy { None } else { args.apps.start(control).await? };
         let modules = args.modules.start(control, location).await?;
         Ok(Self { apps, modules })
     }

@@ -29,12 +29,15 @@ pub(crate) struct Cleared {
 /// Opens the store for a server and connects to the bus, once no loss waits for the operator. Returns `None` if the
 /// server was stopped before.
 pub(crate) async fn open_store(
-    setup: &Setup,
+    setup: &mut Setup,
     reporter: &dyn Reporter,
     shutdown: &mut Shutdown,
 ) -> Result<Option<(OpenStore, Cleared)>> {
+    let log = open_log(&setup.location).await?;
+    if let Some(log) = &log {
+        setup.restrict_if_copy(log, reporter).await?;
+    }
     let location = &setup.location;
-    let log = open_log(location).await?;
     let examined = connect_and_examine(location, log.as_ref(), setup.nats.as_ref()).await;
     // A database was opened as a server needs it.
     let is_usable = location.is_shared() && matches!(examined, Ok((_, None)));

@@ -97,13 +97,15 @@ pub(crate) struct Setup {
     pub(crate) tls: Option<Tls>,
     pub(crate) provider: Option<IdentityProvider>,
     pub(crate) gateway_routes: Option<Routes>,
+    /// Whether the store is a restored copy, which must leave the installation's surroundings alone.
+    pub(crate) is_copy: bool,
     /// Only a demo has it.
     pub(crate) demo_clock: Option<Arc<DemoClock>>,
 }
 
 impl Options {
     /// Returns the options with the store in a folder of the caller's choice, for a temporary installation. Such an
-    /// installation has no step-up, because scripts set it up.
+    /// installation has no step-up, because scripts set it up, and takes no backup by itself.
     ///
     /// # Errors
     /// If they name a store or a stream: a temporary installation must not touch those of a real one.
@@ -113,7 +115,12 @@ impl Options {
                 "a temporary installation takes none of `--data`, `--database-url` and `--nats-url`";
             return Err(ServerError::usage(message));
         }
-        Ok(Self { store: StoreArgs::in_folder(folder), accounts: self.accounts.without_step_up(), ..self })
+        Ok(Self {
+            store: StoreArgs::in_folder(folder),
+            accounts: self.accounts.without_step_up(),
+            schedule: self.schedule.without_default(),
+            ..self
+        })
     }
 
     /// Reads the files that the options name, and fails at the first setting that can't be used.
@@ -131,8 +138,21 @@ impl Options {
         let location = self.store.location()?;
         let nats = self.nats.config("charter server")?;
         self.decision_log.check(nats.is_some())?;
+        if let Some((_, missing)) = self.backups.missing_choice(&location, &self.wrapping) {
+            return Err(missing);
+        }
         let backups = self.backup_place()?;
-        Ok(Setup { options: self, location, nats, backups, tls, provider, gateway_routes, demo_clock: None })
+        Ok(Setup {
+            options: self,
+            location,
+            nats,
+            backups,
+            tls,
+            provider,
+            gateway_routes,
+            demo_clock: None,
+            is_copy: false,
+        })
     }
 
     /// Returns the settings that can't be used, by key. Opens nothing and sends no request.
@@ -159,14 +179,16 @@ impl Options {
             ("password_users", self.accounts.check(&self.oidc)),
             ("log", logs::filter(&self.log).map(drop)),
         ];
-        checks.into_iter().filter_map(|(key, checked)| Some((key, checked.err()?))).collect()
+        let missing =
+            self.store.location().ok().and_then(|it| self.backups.missing_choice(&it, &self.wrapping));
+        checks.into_iter().filter_map(|(key, checked)| Some((key, checked.err()?))).chain(missing).collect()
     }
 
     fn backup_place(&self) -> Result<Option<BackupPlace>> {
-        // A wrong store is reported by its own check.
-        let Ok(location) = self.store.location() else { return Ok(None) };
-        let place = self.backups.place(&location)?;
-        self.schedule.check(place.as_ref())?;
+        // A wrong store and a wrong key are reported by their own checks.
+        let (Ok(location), Ok(_)) = (self.store.location(), self.wrapping.keys()) else { return Ok(None) };
+        let place = self.backups.place(&location, &self.wrapping)?;
+        self.schedule.check(place.is_some())?;
         Ok(place)
     }
 

@@ -12,10 +12,12 @@ use charter_store_postgres::{self as postgres, PostgresStore, SecretUrl};
 use charter_store_sqlite::{self as sqlite, SqliteStore};
 use std::{
     ffi::OsStr,
-    fmt,
+    fmt, io,
     path::{Path, PathBuf},
     sync::Arc,
 };
+
+const SQLITE_FILES: [&str; 4] = ["charter.db", "charter.db-wal", "tables.db", "tables.db-wal"];
 
 #[derive(Debug, Clone, clap::Args)]
 pub struct StoreArgs {
@@ -161,6 +163,15 @@ impl StoreLocation {
         }
     }
 
+    /// Returns the size of the database with its tables. A failure is logged.
+    pub(crate) async fn bytes(&self, store: &dyn Store) -> Option<u64> {
+        let measured = match self {
+            Self::Folder(folder) => sqlite_bytes(folder).await.map(Some).map_err(|error| error_chain(&error)),
+            Self::Database { .. } => store.database_bytes().await.map_err(|error| error_chain(&error)),
+        };
+        measured.inspect_err(|error| tracing::warn!(error, "the size of the store can't be measured")).ok()?
+    }
+
     /// Opens the store. For reading, it must exist.
     pub async fn open(&self, access: Access) -> Result<OpenStore> {
         match self {
@@ -185,6 +196,18 @@ impl StoreLocation {
             }
         }
     }
+}
+
+async fn sqlite_bytes(folder: &Path) -> io::Result<u64> {
+    let mut bytes = 0;
+    for name in SQLITE_FILES {
+        match tokio::fs::metadata(folder.join(name)).await {
+            Ok(file) => bytes += file.len(),
+            Err(error) if error.kind() == io::ErrorKind::NotFound => {}
+            Err(error) => return Err(error),
+        }
+    }
+    Ok(bytes)
 }
 
 async fn open_folder(path: &Path, access: Access) -> Result<OpenStore> {

@@ -1,53 +1,50 @@
-//! The file with the key that wraps the installation's keys, and the messages about it.
+//! The file with the key that wraps the installation's keys and the secrets in its backups, and the messages about it.
 
 use crate::{
     error::{Result, ResultExt, ServerError},
-    input::path_or_empty,
+    input::{path_or_empty, refuse_other_readers},
     reporter::Reporter,
     store::store_failure,
 };
-use charter_control::{Clock, ControlPlane, KeyRing, KeyUnavailable, SecretText, SystemClock, WrappingKeys};
-use charter_store::Store;
-use std::{fs::File, io::Read, path::PathBuf};
+use charter_control::{Clock, ControlPlane, KeyRing, KeyUnavailable, SecretText, SystemClock};
+use charter_store::{Store, WrappingKeys};
+use std::{
+    fs::File,
+    io::Read,
+    path::{Path, PathBuf},
+};
 
 /// Enough for 60 keys. A device such as `/dev/urandom` must not be read for ever.
 const FILE_BYTES_MAX: u64 = 4_096;
 
 #[derive(Debug, Clone, clap::Args)]
 pub struct WrappingArgs {
-    /// File with a key that encrypts the installation's keys in the store and in backups, as `openssl rand -hex 32`
-    /// prints it. Keep it apart from both. Further lines are earlier keys, which only decrypt
+    /// File with the key that encrypts the secrets in backups and the installation's keys, as `charter system keys
+    /// create-wrapping-key` makes it. Further lines are earlier keys, which only decrypt. `none` leaves them unencrypted
     #[arg(long, env = "CHARTER_WRAPPING_KEY_FILE", value_name = "FILE", value_parser = path_or_empty())]
-    wrapping_key_file: Option<PathBuf>,
+    pub(crate) wrapping_key_file: Option<PathBuf>,
 }
 
 impl WrappingArgs {
+    /// Whether the operator has named a key, or has said that they want none.
+    pub(crate) fn is_chosen(&self) -> bool {
+        self.wrapping_key_file.as_ref().is_some_and(|path| !path.as_os_str().is_empty())
+    }
+
     /// Reads the file. Without one there are no keys.
     pub fn keys(&self) -> Result<WrappingKeys> {
-        let Some(path) = self.wrapping_key_file.as_ref().filter(|path| !path.as_os_str().is_empty()) else {
-            return Ok(WrappingKeys::default());
-        };
+        let path =
+            self.wrapping_key_file.as_deref().filter(|path| self.is_chosen() && *path != Path::new("none"));
+        let Some(path) = path else { return Ok(WrappingKeys::default()) };
         let mut text = String::new();
         let read = File::open(path).and_then(|file| file.take(FILE_BYTES_MAX).read_to_string(&mut text));
         let text = SecretText::new(text);
         read.context(format_args!("read the wrapping key `{}`", path.display()))?;
+        refuse_other_readers(path, "the wrapping key")?;
         text.expose().parse().map_err(|error| {
             ServerError::new(format!("`{}` has no valid wrapping key: {error}", path.display()))
-                .hint("`openssl rand -hex 32` makes one")
+                .hint("`charter system keys create-wrapping-key FILE` makes one")
         })
-    }
-}
-
-impl WrappingArgs {
-    /// Only warns, because Kubernetes mounts secrets so by default.
-    pub(crate) fn warn_if_readable_by_all(&self) {
-        #[cfg(unix)]
-        if let Some(path) = &self.wrapping_key_file
-            && let Ok(metadata) = path.metadata()
-            && std::os::unix::fs::PermissionsExt::mode(&metadata.permissions()) & 0o004 != 0
-        {
-            tracing::warn!(path = %path.display(), "every user of this machine can read the wrapping key: use `chmod o-r`");
-        }
     }
 }
 

@@ -60,6 +60,9 @@ export class Installation {
     Object.assign(this.env, {
       CHARTER_DATA: this.data,
       CHARTER_BACKUPS: join(this.folder, "backups"),
+      CHARTER_WRAPPING_KEY_FILE: "none",
+      // A scheduled backup would append an event at a moment that a test can't foresee.
+      CHARTER_BACKUP_EVERY: "none",
       CHARTER_LISTEN: `127.0.0.1:${this.port}`,
       CHARTER_AGENT_LISTEN: this.agentAddress,
       CHARTER_PUBLIC_URL: this.url,

@@ -18,6 +18,8 @@ pub struct Coverage {
     pub foreign_segment: Option<String>,
     /// Whether the key file is intact, and of the store's history.
     pub has_key_file: bool,
+    /// The size of all segments.
+    pub segment_bytes: u64,
     /// The other installations that have backups in the place.
     pub other_logs: Vec<LogId>,
 }
@@ -34,12 +36,9 @@ impl Coverage {
         self.complete_at.filter(|_| has_secrets).max(self.last_whole_backup_at())
     }
 
-    /// Returns why the place does not protect the store as it should.
-    pub fn fault(&self) -> Option<String> {
-        if let Some(segment) = &self.foreign_segment {
-            return Some(format!("no new events are backed up: {}", BackupError::Diverged(segment.clone())));
-        }
-        (!self.restorable.faults().is_empty()).then(|| self.restorable.to_string())
+    /// Whether a file that a restore needs is bad or missing, or the place takes no further segment.
+    pub fn has_fault(&self) -> bool {
+        self.foreign_segment.is_some() || !self.restorable.faults().is_empty()
     }
 }
 
@@ -64,6 +63,7 @@ impl Examiner {
             let first_missing = store.read(restorable.last, 1).await?.pop();
             complete_at = Some(first_missing.map_or(now, |event| event.recorded_at));
         }
+        let segment_bytes = installation.segments.iter().map(|segment| segment.bytes).sum();
         let mut backups = Vec::new();
         for backup in installation.backups {
             if backup.made_at.is_some()
@@ -78,7 +78,15 @@ impl Examiner {
                 Err(BackupError::ForeignKeys { .. }) => false,
                 result => result?,
             };
-        Ok(Coverage { restorable, backups, complete_at, foreign_segment, has_key_file, other_logs })
+        Ok(Coverage {
+            restorable,
+            backups,
+            complete_at,
+            foreign_segment,
+            has_key_file,
+            segment_bytes,
+            other_logs,
+        })
     }
 }
 

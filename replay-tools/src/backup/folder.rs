@@ -2,15 +2,15 @@
 //! back and verified.
 
 use super::{
-    BackupError, Place, ProgressCallback, check,
+    BackupError, Encoding, Place, ProgressCallback, check,
     files::open_lock,
     kept::HASH_DIGITS,
     keys::KeysWritten,
-    write::{Written, write_with},
+    write::{Written, write},
 };
 use charter_events::{Hash, Head, LogId, Timestamp};
 use charter_replace_file::{Access, Replacement};
-use charter_store::{RecordKind, Store, snapshot_files::make_dir};
+use charter_store::{Store, WrappingKeys, snapshot_files::make_dir};
 use std::{
     fs::{self, File, TryLockError},
     io::{self, BufReader, BufWriter, Write},
@@ -21,11 +21,11 @@ use std::{
 const SAME_HEAD_MAX: u32 = 1_000;
 
 /// The folder for backups, and the path of the key file.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone)]
 pub struct BackupFolder {
     dir: PathBuf,
     keys: Option<PathBuf>,
-    further_records: Vec<RecordKind>,
+    wrapping: WrappingKeys,
 }
 
 /// A verified backup, for which no key file was written.
@@ -55,19 +55,19 @@ pub struct TakenBackup {
 impl BackupFolder {
     /// Uses this folder, which is created when it is needed. `keys` is the path of the key file; by default it is in
     /// the folder.
-    pub const fn new(dir: PathBuf, keys: Option<PathBuf>) -> Self {
-        Self { dir, keys, further_records: Vec::new() }
+    pub fn new(dir: PathBuf, keys: Option<PathBuf>) -> Self {
+        Self { dir, keys, wrapping: WrappingKeys::default() }
     }
 
-    /// Adds kinds of records to each backup, which are read in this order.
+    /// Encrypts the secrets in each backup, and the key file.
     #[must_use]
-    pub fn with_records(self, further_records: Vec<RecordKind>) -> Self {
-        Self { further_records, ..self }
+    pub fn with_wrapping(self, wrapping: WrappingKeys) -> Self {
+        Self { wrapping, ..self }
     }
 
     /// Returns the folder and its key file as a place.
     pub fn place(&self) -> Place {
-        let place = Place::in_folder(&self.dir);
+        let place = Place::in_folder(&self.dir).with_wrapping(self.wrapping.clone());
         match &self.keys {
             Some(path) => place.with_key_file(path),
             None => place,
@@ -97,9 +97,9 @@ impl BackupFolder {
         now: Timestamp,
         progress: ProgressCallback<'_>,
     ) -> Result<TakenBackup, BackupError> {
-        let WrittenBackup { file, written } = self.take_without_keys(store, now, progress).await?;
+        let WrittenBackup { file, written } = self.take_without_keys(store, now, false, progress).await?;
         let Written { head, digest, bytes } = written;
-        let KeysWritten { keys, .. } = self.place().replace_keys(store, now).await?;
+        let KeysWritten { keys } = self.place().replace_keys(store, now).await?;
         Ok(TakenBackup { head, digest, bytes, file, keys_file: self.keys_file(head.log_id), keys })
     }
 
@@ -111,6 +111,7 @@ impl BackupFolder {
         &self,
         store: &dyn Store,
         now: Timestamp,
+        is_scheduled: bool,
         progress: ProgressCallback<'_>,
     ) -> Result<WrittenBackup, BackupError> {
         make_dir(&self.dir).map_err(|source| at(&self.dir, source))?;
@@ -118,7 +119,8 @@ impl BackupFolder {
         let _lock = self.lock(log_id)?;
         let unfinished = self.dir.join(format!("charter-{log_id}.backup.new"));
         let mut out = begin_file(&unfinished)?;
-        let written = write_with(store, now, &self.further_records, &mut out, progress).await?;
+        let encoding = Encoding::for_servers_of(store, &self.wrapping, now).await?;
+        let written = write(store, now, is_scheduled, &encoding, &mut out, progress).await?;
         out.flush().map_err(|source| at(&unfinished, source))?;
         require_intact(&unfinished, &written, progress)?;
         let file = self.free_name(&written.head)?;

@@ -1,21 +1,26 @@
 //! Writes and reads the lines of all files of a place. Lines are JSON. The last line has the SHA-256 of all bytes
 //! before it, so that a truncated or changed file is detected in one pass.
 
-use super::BackupError;
+use super::{
+    BackupError, Encoding,
+    encoding::{decrypt, encrypt},
+};
 use crate::secrets::{Hex, RecordRow};
 use charter_events::{
     EventJson, Hash, LogId, Offset, StoredEvent, Timestamp, UserId, json::EVENT_JSON_BYTES_MAX,
 };
-use charter_store::Fault;
+use charter_store::{Fault, WrappingKeys};
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
 use sha2::{Digest, Sha256};
-use std::io::{BufRead, Read, Write};
+use std::io::{self, BufRead, Read, Write};
 use zeroize::Zeroizing;
 
-/// The format name of a backup.
-pub(super) const BACKUP: &str = "charter-backup.v1";
-/// The format name of a key file.
-pub(super) const KEYS: &str = "charter-user-keys.v1";
+/// The names of a backup's formats. Version 2 is compressed, and its secrets may be encrypted.
+pub(super) const BACKUP: [&str; 2] = ["charter-backup.v1", "charter-backup.v2"];
+/// The names of a key file's formats. Version 2 is encrypted.
+pub(super) const KEYS: [&str; 2] = ["charter-user-keys.v1", "charter-user-keys.v2"];
+/// Hashes and ids make up most of a compressed event, so higher levels gain little.
+pub(super) const COMPRESSION_LEVEL: u32 = 3;
 /// The longest line, in bytes.
 pub(super) const LINE_BYTES_MAX: usize = EVENT_JSON_BYTES_MAX;
 
@@ -29,6 +34,30 @@ pub(super) struct Header {
     pub(super) head: Offset,
     pub(super) head_hash: Hash,
     pub(super) made_at: Timestamp,
+    /// Whether a server's schedule has taken the backup.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(super) is_scheduled: bool,
+    /// Present if the secrets are encrypted.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) key_check: Option<String>,
+}
+
+/// A line that hides another line. Each line is encrypted by itself, so that damage loses only one secret.
+#[derive(Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+struct EncryptedRow {
+    encrypted: String,
+}
+
+/// Parses a line, which may be encrypted. Returns `None` for an invalid line, and `Some(None)` for another key.
+pub(super) fn parse_secret_row<T: DeserializeOwned>(
+    line: &[u8],
+    wrapping: &WrappingKeys,
+) -> Option<Option<T>> {
+    let Ok(EncryptedRow { encrypted }) = serde_json::from_slice(line) else {
+        return serde_json::from_slice(line).ok().map(Some);
+    };
+    decrypt(wrapping, &encrypted).map(|plain| serde_json::from_slice(&plain)).transpose().ok()
 }
 
 /// A line after the events, with data that is not in the log.
@@ -87,9 +116,20 @@ impl<'a> LineWriter<'a> {
         self.line(line)
     }
 
+    /// Writes a line that is encrypted if the encoding has a key, and counts it.
+    pub(super) fn secret_row(
+        &mut self,
+        line: &impl Serialize,
+        encoding: &Encoding,
+    ) -> Result<(), BackupError> {
+        let Some(wrapping) = encoding.encryption() else { return self.row(line) };
+        let text = Zeroizing::new(serde_json::to_vec(line).map_err(io::Error::from)?);
+        self.row(&EncryptedRow { encrypted: encrypt(wrapping, &text)? })
+    }
+
     /// Writes a line without counting it.
     pub(super) fn line(&mut self, line: &impl Serialize) -> Result<(), BackupError> {
-        let mut text = Zeroizing::new(serde_json::to_vec(line).map_err(std::io::Error::from)?);
+        let mut text = Zeroizing::new(serde_json::to_vec(line).map_err(io::Error::from)?);
         text.push(b'\n');
         self.out.write_all(&text)?;
         self.digest.update(&*text);
@@ -107,33 +147,37 @@ impl<'a> LineWriter<'a> {
 }
 
 /// Reads lines, and counts and digests them.
-pub(super) struct LineReader<'a> {
-    input: &'a mut (dyn BufRead + Send),
+pub(super) struct LineReader<R> {
+    input: R,
     text: Zeroizing<Vec<u8>>,
     /// The digest of all lines before the current one.
     digest: Sha256,
     line: u64,
     rows: u64,
-    bytes: u64,
 }
 
-impl<'a> LineReader<'a> {
-    pub(super) fn new(input: &'a mut (dyn BufRead + Send)) -> Self {
-        Self { input, text: Zeroizing::default(), digest: Sha256::new(), line: 0, rows: 0, bytes: 0 }
+impl<R: BufRead> LineReader<R> {
+    pub(super) fn new(input: R) -> Self {
+        Self { input, text: Zeroizing::default(), digest: Sha256::new(), line: 0, rows: 0 }
     }
 
-    /// Reads the first line of a file of this format.
-    pub(super) fn first(&mut self, format: &str) -> Result<Header, BackupError> {
-        self.header(format, |header: &Header| &header.format)
+    pub(super) const fn input(&self) -> &R {
+        &self.input
+    }
+
+    /// Reads the first line of a file that has one of these formats.
+    pub(super) fn first(&mut self, formats: &[&str]) -> Result<Header, BackupError> {
+        self.header(formats, |header: &Header| &header.format)
     }
 
     /// Like [`Self::first`], for a format whose first line has other members.
     pub(super) fn header<T: DeserializeOwned>(
         &mut self,
-        format: &str,
+        formats: &[&str],
         format_of: fn(&T) -> &String,
     ) -> Result<T, BackupError> {
-        let first = self.next::<T>().ok().filter(|header| format_of(header) == format);
+        let first = self.next::<T>().ok().filter(|header| formats.contains(&format_of(header).as_str()));
+        let format = formats.join("` or `");
         first.ok_or_else(|| self.wrong(format!("it is not the first line of a `{format}` file")))
     }
 
@@ -141,6 +185,16 @@ impl<'a> LineReader<'a> {
     pub(super) fn row<T: DeserializeOwned>(&mut self) -> Result<T, BackupError> {
         self.rows = self.rows.saturating_add(1);
         self.next()
+    }
+
+    /// Like [`Self::row`], for a line that may be encrypted. Returns `None` if no given key decrypts the line.
+    pub(super) fn secret_row<T: DeserializeOwned>(
+        &mut self,
+        wrapping: &WrappingKeys,
+    ) -> Result<Option<T>, BackupError> {
+        self.rows = self.rows.saturating_add(1);
+        self.read()?;
+        parse_secret_row(&self.text, wrapping).ok_or_else(|| self.wrong("it is not what belongs there"))
     }
 
     /// Reads the next line as an event.
@@ -152,7 +206,7 @@ impl<'a> LineReader<'a> {
     }
 
     /// Reads the next line, which must be the last line, and checks it.
-    pub(super) fn read_end(&mut self) -> Result<FileDigest, BackupError> {
+    pub(super) fn read_end(&mut self) -> Result<(), BackupError> {
         match self.row()? {
             Row::End { rows, sha256 } => self.end(rows, sha256),
             _ => Err(self.wrong("it does not belong there")),
@@ -160,7 +214,7 @@ impl<'a> LineReader<'a> {
     }
 
     /// Checks the last line, which was just read, and that nothing follows it.
-    pub(super) fn end(&mut self, rows: u64, sha256: Hash) -> Result<FileDigest, BackupError> {
+    pub(super) fn end(&mut self, rows: u64, sha256: Hash) -> Result<(), BackupError> {
         // The last line itself is not counted.
         self.rows = self.rows.saturating_sub(1);
         if self.rows != rows {
@@ -170,16 +224,14 @@ impl<'a> LineReader<'a> {
             return Err(self.wrong("the lines before it were changed: their SHA-256 differs"));
         }
         // The last line must match byte for byte, because no digest in the file covers it.
-        let mut written = serde_json::to_vec(&Row::End { rows, sha256 }).map_err(std::io::Error::from)?;
+        let mut written = serde_json::to_vec(&Row::End { rows, sha256 }).map_err(io::Error::from)?;
         written.push(b'\n');
         if *self.text != written {
             return Err(self.wrong("it was changed"));
         }
-        let mut digest = self.digest.clone();
-        digest.update(&*self.text);
-        let bytes = self.bytes;
-        if self.input.fill_buf()?.is_empty() {
-            return Ok(FileDigest { digest: Hash::new(digest.finalize().into()), bytes });
+        let is_at_end = self.input.fill_buf().map(<[u8]>::is_empty);
+        if is_at_end.map_err(|error| self.unreadable(error))? {
+            return Ok(());
         }
         self.line = self.line.saturating_add(1);
         Err(self.wrong("something follows the last line"))
@@ -194,6 +246,16 @@ impl<'a> LineReader<'a> {
         BackupError::Chain { line: self.line, fault }
     }
 
+    /// Tells the errors of the decompression, which show a damaged file, from the errors of the disk.
+    fn unreadable(&self, error: io::Error) -> BackupError {
+        match error.kind() {
+            io::ErrorKind::InvalidInput | io::ErrorKind::UnexpectedEof => {
+                self.wrong(format!("the file was cut or changed, and can't be decompressed: {error}"))
+            }
+            _ => error.into(),
+        }
+    }
+
     fn next<T: DeserializeOwned>(&mut self) -> Result<T, BackupError> {
         self.read()?;
         // An error of serde may quote a secret.
@@ -205,8 +267,8 @@ impl<'a> LineReader<'a> {
         self.text.clear();
         self.line = self.line.saturating_add(1);
         let max = u64::try_from(LINE_BYTES_MAX).unwrap_or(u64::MAX);
-        let bytes = (&mut *self.input).take(max).read_until(b'\n', &mut self.text)?;
-        self.bytes = self.bytes.saturating_add(u64::try_from(bytes).unwrap_or(u64::MAX));
+        let read = (&mut self.input).take(max).read_until(b'\n', &mut self.text);
+        let bytes = read.map_err(|error| self.unreadable(error))?;
         if bytes >= LINE_BYTES_MAX {
             return Err(self.wrong(format!("it is longer than {LINE_BYTES_MAX} bytes")));
         }

@@ -1,5 +1,6 @@
 //! What the name of a backup says, and the rule by which old backups are deleted. Pure.
 
+use super::Encryption;
 use charter_events::{Hash, LogId, Offset, Timestamp};
 use std::collections::BTreeSet;
 
@@ -8,6 +9,8 @@ pub(super) const HASH_DIGITS: usize = 12;
 const LOG_ID_CHARS: usize = 36;
 /// These many backups stay whatever their age, so that a wrong clock can't delete them all.
 const NEWEST_KEPT: usize = 3;
+/// These many backups stay whatever their size, so that one damaged file does not lose the recorded decisions.
+const NEWEST_KEPT_BEYOND_SIZE: usize = 2;
 const DAY_MICROS: i64 = 86_400_000_000;
 const WEEK_MICROS: i64 = 7 * DAY_MICROS;
 
@@ -20,6 +23,11 @@ pub struct KeptBackup {
     pub offset: Offset,
     /// `None` if the beginning of the file is damaged, or can't be read.
     pub made_at: Option<Timestamp>,
+    /// The size of its file.
+    pub bytes: u64,
+    /// Whether a server's schedule has taken it. Backups of 0.6.0 and earlier don't say.
+    pub is_scheduled: bool,
+    pub encryption: Encryption,
     /// Why the time is not known.
     pub fault: Option<String>,
     pub(super) hash_digits: String,
@@ -38,6 +46,9 @@ impl KeptBackup {
             log_id,
             offset,
             made_at,
+            bytes: 0,
+            is_scheduled: false,
+            encryption: Encryption::None,
             fault: None,
             hash_digits,
         })
@@ -56,12 +67,39 @@ pub(super) fn split_name<'a>(name: &'a str, ending: &str) -> Option<(LogId, &'a 
     Some((log_id.parse().ok()?, rest.strip_prefix('-')?))
 }
 
-/// Returns the backups of one history that may be deleted. These stay: the three newest, the first of each day for a
-/// week, and the first of each week. Only the three newest may be more than `days` older than the newest backup.
-pub fn outdated_backups(backups: &[KeptBackup], days: u32) -> Vec<&KeptBackup> {
+/// Which backups of one history stay.
+#[derive(Debug, Clone, Copy)]
+pub struct Retention {
+    pub days: u32,
+    /// Whether the backups that no schedule has taken stay for good.
+    pub keeps_others: bool,
+    /// The room for the backups that may be deleted. The oldest backups go first.
+    pub bytes_max: Option<u64>,
+}
+
+impl Retention {
+    /// Returns the backups that may be deleted.
+    pub fn outdated(self, backups: &[KeptBackup]) -> Vec<&KeptBackup> {
+        let is_subject = |it: &&KeptBackup| it.made_at.is_some() && (it.is_scheduled || !self.keeps_others);
+        let mut subjects: Vec<&KeptBackup> = backups.iter().filter(is_subject).collect();
+        subjects.sort_by_key(|backup| backup.offset);
+        let mut outdated = beyond_days(subjects.clone(), self.days);
+        subjects.retain(|backup| !outdated.contains(backup));
+        let mut bytes = 0_u64;
+        for (newer_count, backup) in subjects.into_iter().rev().enumerate() {
+            bytes = bytes.saturating_add(backup.bytes);
+            if newer_count >= NEWEST_KEPT_BEYOND_SIZE && self.bytes_max.is_some_and(|max| bytes > max) {
+                outdated.push(backup);
+            }
+        }
+        outdated
+    }
+}
+
+/// Returns all backups but these: the three newest, the first of each day for a week, and the first of each week. Only
+/// the three newest may be more than `days` older than the newest backup. The oldest candidate comes first.
+fn beyond_days(mut candidates: Vec<&KeptBackup>, days: u32) -> Vec<&KeptBackup> {
     let micros = |backup: &KeptBackup| backup.made_at.unwrap_or_default().as_micros();
-    let mut candidates: Vec<&KeptBackup> = backups.iter().filter(|backup| backup.made_at.is_some()).collect();
-    candidates.sort_by_key(|backup| backup.offset);
     let newest = candidates.last().map_or(0, |backup| micros(backup));
     candidates.truncate(candidates.len().saturating_sub(NEWEST_KEPT));
 

@@ -2,15 +2,14 @@
 //! wrote the file may replace it.
 
 use super::{
-    BackupError, KeysWritten, Place, UserKeys,
+    BackupError, Encoding, KeysWritten, Place, UserKeys,
     files::SET_ASIDE_MARK,
-    format::{Row, digest_of_rows},
+    format::{Row, digest_of_rows, parse_secret_row},
     keys::read_first,
     place::list_files,
     place_file::PlaceFile,
     read_keys,
     timeline::hash_at,
-    write_keys,
 };
 use charter_events::{Hash, LogId, Offset, Timestamp, UserId};
 use charter_store::{EXPORT_ROWS_MAX, Store, UserKey};
@@ -24,13 +23,23 @@ const WRITES_MAX: usize = 3;
 pub(super) struct KeyFile {
     pub(super) bytes: Zeroizing<Vec<u8>>,
     written: KeysWritten,
+    /// The digest of the keys. Unlike the bytes of an encrypted file, it is equal for equal keys.
+    pub(super) rows: Hash,
 }
 
 impl KeyFile {
-    pub(super) async fn of_store(store: &dyn Store, now: Timestamp) -> Result<Self, BackupError> {
-        let mut bytes = Zeroizing::new(Vec::new());
-        let written = write_keys(store, now, &mut *bytes).await?;
-        Ok(Self { bytes, written })
+    pub(super) async fn of_store(
+        store: &dyn Store,
+        now: Timestamp,
+        encoding: &Encoding,
+    ) -> Result<Self, BackupError> {
+        let keys = UserKeys::of_store(store, now).await?;
+        let mut bytes = keys.write(&Encoding::Plain)?;
+        let rows = digest_of_rows(&bytes);
+        if encoding.encryption().is_some() {
+            bytes = keys.write(encoding)?;
+        }
+        Ok(Self { bytes, written: KeysWritten { keys: keys.keys.len() as u64 }, rows })
     }
 }
 
@@ -39,15 +48,15 @@ impl Place {
     pub async fn keys(&self, log_id: LogId) -> Result<Option<UserKeys>, BackupError> {
         let file = self.key_file(log_id);
         let Some(bytes) = file.read().await? else { return Ok(None) };
-        read_keys(&mut bytes.as_slice()).map(Some).map_err(|error| keys_at(&file, error))
+        read_keys(&mut bytes.as_slice(), self.wrapping()).map(Some).map_err(|error| keys_at(&file, error))
     }
 
     /// Returns the keys in those lines of a damaged key file that can still be read. A key may be wrong.
     pub async fn salvaged_keys(&self, log_id: LogId) -> Result<BTreeMap<UserId, UserKey>, BackupError> {
         let file = self.key_file(log_id);
         let bytes = file.read().await?.ok_or_else(|| file.missing())?;
-        let key_in = |line| match serde_json::from_slice(line) {
-            Ok(Row::UserKey { user, key }) => Some((user, UserKey::new(key.bytes()))),
+        let key_in = |line| match parse_secret_row(line, self.wrapping()).flatten() {
+            Some(Row::UserKey { user, key }) => Some((user, UserKey::new(key.bytes()))),
             _ => None,
         };
         Ok(bytes.split(|byte| *byte == b'\n').filter_map(key_in).collect())
@@ -134,19 +143,19 @@ impl Place {
         let _lock = file.lock()?;
         self.require_current(store).await?;
         self.has_own_key_file(store, log_id).await?;
-        let mut content = KeyFile::of_store(store, now).await?;
+        let encoding = self.encoding(store, now).await?;
+        let mut content = KeyFile::of_store(store, now, &encoding).await?;
         file.put_locked(&content.bytes).await?;
         for _ in 1..WRITES_MAX {
-            let current = KeyFile::of_store(store, now).await?;
-            if digest_of_rows(&current.bytes) == digest_of_rows(&content.bytes) {
+            if KeyFile::of_store(store, now, &Encoding::Plain).await?.rows == content.rows {
                 return Ok(content);
             }
-            content = current;
+            content = KeyFile::of_store(store, now, &encoding).await?;
             self.require_current(store).await?;
             file.put_locked(&content.bytes).await?;
         }
         // New users may arrive without end, as during an import. Only a destroyed key must not stay in the file.
-        let keys = read_keys(&mut content.bytes.as_slice())?;
+        let keys = read_keys(&mut content.bytes.as_slice(), self.wrapping())?;
         if missing_in(store, keys).await?.is_empty() { Ok(content) } else { Err(BackupError::KeysOutdated) }
     }
 
@@ -165,7 +174,8 @@ impl Place {
         }
         let copy = copy_at(seconds);
         copy.put(&old_content).await?;
-        file.put_locked(&KeyFile::of_store(store, now).await?.bytes).await?;
+        let encoding = self.encoding(store, now).await?;
+        file.put_locked(&KeyFile::of_store(store, now, &encoding).await?.bytes).await?;
         Ok(copy.address())
     }
 }
@@ -185,6 +195,7 @@ async fn missing_in(store: &dyn Store, mut file: UserKeys) -> Result<Vec<UserId>
 fn keys_at(file: &PlaceFile<'_>, error: BackupError) -> BackupError {
     match error {
         BackupError::Line { line, why } => BackupError::Keys { path: file.address().into(), line, why },
+        BackupError::OtherWrappingKey(_) => file.invalid(&error),
         error => error,
     }
 }

@@ -8,12 +8,16 @@
 //! A [`Place`] may also have the log as compressed segments, which a [`SegmentWriter`] adds as the log grows. Segments
 //! hold only events. The other secrets, with the hashes of tokens, are then in a second file that is replaced.
 //!
+//! With a wrapping key, every secret in these files is encrypted. Events, sign-ins and decisions are not.
+//!
 //! Must not know when backups are taken, nor how results are shown.
 
 mod after_loss;
 mod bad_file;
 mod coverage;
+mod encoding;
 mod files;
+mod first_backup;
 mod folder;
 mod format;
 mod kept;
@@ -30,16 +34,18 @@ mod segment;
 mod segment_plan;
 mod segment_writer;
 mod start;
+mod stored_bytes;
 mod take_over;
 mod timeline;
 mod write;
 
 pub use bad_file::BadFile;
 pub use coverage::Coverage;
+pub use encoding::{Encoding, Encryption};
 pub use files::{ArchivedFile, Files, FolderFiles, ListedFile};
 pub use folder::{BackupFolder, TakenBackup, WrittenBackup};
-pub use kept::{KeptBackup, outdated_backups};
-pub use keys::{KeysWritten, UserKeys, read_keys, write_keys};
+pub use kept::{KeptBackup, Retention};
+pub use keys::{KeysWritten, UserKeys, read_keys};
 pub use load::{LoadedBackup, is_backup, load};
 pub use place::{BadTimeline, Installation, Place, SegmentPart};
 pub(crate) use read::read_events;
@@ -96,6 +102,14 @@ pub enum BackupError {
     /// A bucket lists the file, but has moved its content into an archive.
     #[error("`{0}` is archived, and can't be read until you restore it in the bucket")]
     Archived(String),
+    /// A restore has nothing to begin with.
+    #[error("no whole backup can be used: {0}")]
+    NoUsableBackup(String),
+    /// The secrets in a file can't be decrypted.
+    #[error(
+        "{0} is encrypted with a wrapping key that was not given: name that key with `--wrapping-key-file`"
+    )]
+    OtherWrappingKey(String),
     /// The store's log is not on the newest timeline of the place.
     #[error(
         "a restore has replaced this installation, according to `{0}`: stop this server, or give it another place \
@@ -191,6 +205,7 @@ impl BackupError {
                 | Self::Damaged { .. }
                 | Self::Keys { .. }
                 | Self::Archived(_)
+                | Self::OtherWrappingKey(_)
         )
     }
 
@@ -200,7 +215,11 @@ impl BackupError {
             Self::Store(error) => error.code(),
             Self::File(_) | Self::Folder { .. } => "backup_unwritable",
             Self::Place { .. } | Self::KeysOutdated => "backup_unwritable",
-            Self::Missing(_) | Self::Damaged { .. } | Self::Archived(_) => "backup_altered",
+            Self::Missing(_)
+            | Self::NoUsableBackup(_)
+            | Self::Damaged { .. }
+            | Self::Archived(_)
+            | Self::OtherWrappingKey(_) => "backup_altered",
             Self::Replaced(_) | Self::Diverged(_) | Self::KeysWouldBeLost(_) => "other_log",
             Self::Busy(_) => "backup_running",
             Self::Cancelled => "cancelled",

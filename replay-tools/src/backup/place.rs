@@ -1,23 +1,22 @@
 //! The place of the backups: what it holds, and reading its files. Each fact comes from a file's name or content.
 
 use super::{
-    BackupError, BadFile, FIRST_TIMELINE, Files, FolderFiles, KeptBackup, KeptSegment, ListedFile, Secrets,
-    Segment, Timeline, Timelines,
-    format::{BACKUP, Header, LineReader, LineWriter, Row},
+    BackupError, BadFile, Encoding, Encryption, FIRST_TIMELINE, Files, FolderFiles, KeptBackup, KeptSegment,
+    ListedFile, Secrets, Segment, Timeline, Timelines,
+    format::{BACKUP, Header, LineReader},
     place_file::PlaceFile,
     read_secrets, read_segment,
     segment::SegmentHeader,
-    write::WARNING,
+    stored_bytes::BackupText,
 };
-use crate::secrets::Hex;
-use charter_events::{EventJson, Hash, Head, LogId, Offset, Timestamp};
-use charter_store::{Store, error_chain};
+use charter_events::{Hash, Head, LogId, Offset, Timestamp};
+use charter_store::{Store, WrappingKeys, error_chain};
+use serde::de::IgnoredAny;
 use std::{
     cmp::Reverse,
-    collections::{BTreeSet, HashMap},
+    collections::{BTreeMap, BTreeSet, HashMap},
     fmt,
     fs::File,
-    io::{self, BufReader, Seek},
     path::Path,
     sync::{Arc, Mutex, MutexGuard, PoisonError},
 };
@@ -33,6 +32,7 @@ pub struct Place {
     secret_files: Arc<dyn Files>,
     /// The name of the key file, if the operator has chosen it.
     key_file_name: Option<String>,
+    wrapping: WrappingKeys,
     /// What the first line of each whole backup has said, by the backup's name. A backup never changes.
     known_backups: Arc<Mutex<HashMap<String, KeptBackup>>>,
 }
@@ -94,7 +94,13 @@ impl fmt::Display for Place {
 
 impl Place {
     pub fn new(files: Arc<dyn Files>) -> Self {
-        Self { secret_files: Arc::clone(&files), files, key_file_name: None, known_backups: Arc::default() }
+        Self {
+            secret_files: Arc::clone(&files),
+            files,
+            key_file_name: None,
+            wrapping: WrappingKeys::default(),
+            known_backups: Arc::default(),
+        }
     }
 
     pub fn in_folder(dir: &Path) -> Self {
@@ -113,6 +119,21 @@ impl Place {
     #[must_use]
     pub fn with_secrets_in(self, secret_files: Arc<dyn Files>) -> Self {
         Self { secret_files, key_file_name: None, ..self }
+    }
+
+    /// Encrypts the secrets in new files with the first of these keys, and decrypts files with any of them.
+    #[must_use]
+    pub fn with_wrapping(self, wrapping: WrappingKeys) -> Self {
+        Self { wrapping, known_backups: Arc::default(), ..self }
+    }
+
+    pub const fn wrapping(&self) -> &WrappingKeys {
+        &self.wrapping
+    }
+
+    /// Returns how files are written now.
+    pub async fn encoding(&self, store: &dyn Store, now: Timestamp) -> Result<Encoding, BackupError> {
+        Encoding::for_servers_of(store, &self.wrapping, now).await
     }
 
     pub(super) fn file(&self, name: &str) -> PlaceFile<'_> {
@@ -178,7 +199,7 @@ impl Place {
             } else if let Some(backup) =
                 KeptBackup::named(&file.name, None).filter(|backup| backup.log_id == log_id)
             {
-                backups.extend(self.with_time(backup).await);
+                backups.extend(self.with_header(KeptBackup { bytes: file.bytes, ..backup }).await);
             } else if let Some(number) = Timeline::number_in_name(&file.name, log_id) {
                 match self.read_timeline(&file.name).await {
                     Ok(timeline) => timelines.push(timeline),
@@ -202,15 +223,20 @@ impl Place {
         Ok(Installation { log_id, backups, segments, timelines: Timelines(timelines), bad_timelines })
     }
 
-    /// Reads a backup's time from its first line. Returns `None` if the backup was deleted since the listing.
-    async fn with_time(&self, backup: KeptBackup) -> Option<KeptBackup> {
+    /// Reads a backup's first line. Returns `None` if the backup was deleted since the listing.
+    async fn with_header(&self, backup: KeptBackup) -> Option<KeptBackup> {
         if let Some(known) = self.known_backups().get(&backup.name) {
             return Some(known.clone());
         }
-        let time = self.time_of(&backup).await.transpose()?;
-        let is_lasting = matches!(time, Ok(_) | Err(BackupError::Archived(_)));
-        let backup = match time {
-            Ok(time) => KeptBackup { made_at: Some(time), ..backup },
+        let header = self.header_of(&backup).await.transpose()?;
+        let is_lasting = matches!(header, Ok(_) | Err(BackupError::Archived(_)));
+        let backup = match header {
+            Ok(header) => KeptBackup {
+                made_at: Some(header.made_at),
+                is_scheduled: header.is_scheduled,
+                encryption: Encryption::of(header.key_check.as_deref(), &self.wrapping),
+                ..backup
+            },
             Err(error) => KeptBackup { fault: Some(error_chain(&error)), ..backup },
         };
         if is_lasting {
@@ -219,15 +245,15 @@ impl Place {
         Some(backup)
     }
 
-    async fn time_of(&self, backup: &KeptBackup) -> Result<Option<Timestamp>, BackupError> {
+    async fn header_of(&self, backup: &KeptBackup) -> Result<Option<Header>, BackupError> {
         let file = self.file(&backup.name);
         let Some(start) = file.read_start().await? else { return Ok(None) };
-        let header =
-            LineReader::new(&mut start.as_slice()).first(BACKUP).map_err(|error| file.invalid(&error))?;
+        let header = LineReader::new(BackupText::open(&mut start.as_slice())?).first(&BACKUP);
+        let header = header.map_err(|error| file.invalid(&error))?;
         if header.head != backup.offset || !backup.ends_with(header.head_hash) {
             return Err(file.damaged("it has the content of another backup"));
         }
-        Ok(Some(header.made_at))
+        Ok(Some(header))
     }
 
     fn known_backups(&self) -> MutexGuard<'_, HashMap<String, KeptBackup>> {
@@ -315,9 +341,9 @@ impl Place {
         let last_beginning = beginnings.filter(|first| *first <= backup.offset).max();
         let Some(last_beginning) = last_beginning else { return Ok(FIRST_TIMELINE) };
         let file = self.file(&backup.name);
-        let mut input = BufReader::new(file.open().await?);
-        let mut lines = LineReader::new(&mut input);
-        lines.first(BACKUP).map_err(|error| file.invalid(&error))?;
+        let mut input = file.open().await?;
+        let mut lines = LineReader::new(BackupText::open(&mut input)?);
+        lines.first(&BACKUP).map_err(|error| file.invalid(&error))?;
         let mut number = FIRST_TIMELINE;
         for _ in 0..last_beginning.get() {
             let hash = lines.event().map_err(|error| file.invalid(&error))?.hash;
@@ -352,36 +378,27 @@ impl Place {
         self.file(&format!("charter-{log_id}-{name}")).put(bytes).await
     }
 
+    /// Returns the addresses of the key file and of the secrets file, as far as they exist and are not encrypted.
+    pub async fn unencrypted_secret_files(&self, log_id: LogId) -> Result<Vec<String>, BackupError> {
+        let mut addresses = Vec::new();
+        for file in [self.key_file(log_id), self.secrets_file(log_id)] {
+            let Some(start) = file.read_start().await? else { continue };
+            let header: Result<BTreeMap<String, IgnoredAny>, _> = LineReader::new(start.as_slice()).row();
+            addresses.extend(header.is_ok_and(|it| !it.contains_key("key_check")).then(|| file.address()));
+        }
+        Ok(addresses)
+    }
+
     /// Reads the secrets file, if it exists.
     pub async fn secrets(&self, log_id: LogId) -> Result<Option<Secrets>, BackupError> {
         let file = self.secrets_file(log_id);
         let Some(bytes) = file.read().await? else { return Ok(None) };
-        let secrets = read_secrets(&mut bytes.as_slice()).map_err(|error| file.invalid(&error))?;
+        let secrets =
+            read_secrets(&mut bytes.as_slice(), &self.wrapping).map_err(|error| file.invalid(&error))?;
         if secrets.log_id != log_id {
             return Err(BackupError::OtherKeys { keys: secrets.log_id, backup: log_id });
         }
         Ok(Some(secrets))
-    }
-
-    /// Makes a backup of only the log's first command and the installation's keys, in a file without a name. A restore
-    /// rolls forward from that backup if the place has segments, but no whole backup.
-    pub async fn first_backup(
-        &self,
-        installation: &Installation,
-        secrets: &Secrets,
-    ) -> Result<File, BackupError> {
-        let mut failure =
-            self.file(&format!("charter-{}-t*-{:020}-*.segment", installation.log_id, 1)).missing();
-        for segment in &installation.segments {
-            if segment.previous() > Offset::ZERO {
-                break;
-            }
-            match self.read_segment(segment).await {
-                Ok(segment) => return write_first_backup(&segment, secrets),
-                Err(error) => failure = error,
-            }
-        }
-        Err(failure)
     }
 
     /// Tries each operation that backups need with a small file, both beside the backups and beside the key file.
@@ -422,27 +439,4 @@ fn segment_header(file: &PlaceFile<'_>, start: &[u8]) -> Result<SegmentHeader, B
 
 fn require_name(file: &PlaceFile<'_>, name: &str) -> Result<(), BackupError> {
     if file.name == name { Ok(()) } else { Err(file.damaged(format!("it has the content of `{name}`"))) }
-}
-
-fn write_first_backup(segment: &Segment, secrets: &Secrets) -> Result<File, BackupError> {
-    let command = segment.events.chunk_by(|_, next| next.command_index > 0).next().unwrap_or_default();
-    let last = command.last().ok_or(BackupError::Changed)?;
-    let mut file = tempfile::tempfile()?;
-    let mut lines = LineWriter::new(&mut file);
-    lines.line(&Header {
-        format: BACKUP.to_owned(),
-        warning: WARNING.to_owned(),
-        log_id: segment.last.log_id,
-        head: last.offset,
-        head_hash: last.hash,
-        made_at: last.recorded_at,
-    })?;
-    for event in command {
-        lines.row(&EventJson::new(event).map_err(io::Error::from)?)?;
-    }
-    let signing_key = secrets.signing_key.as_ref().map(|key| Hex::new(key.expose()));
-    lines.row(&Row::Installation { tag_key: Hex::new(secrets.tag_key.expose()), signing_key })?;
-    lines.end()?;
-    file.rewind()?;
-    Ok(file)
 }

@@ -80,6 +80,9 @@ impl PlaceFile<'_> {
     /// Adds the file's address to an error of its parser.
     pub(super) fn invalid(&self, error: &BackupError) -> BackupError {
         match error {
+            BackupError::OtherWrappingKey(_) => {
+                BackupError::OtherWrappingKey(format!("`{}`", self.address()))
+            }
             BackupError::File(decompression) => self.damaged(decompression.to_string()),
             error => self.damaged(error_chain(error)),
         }

@@ -2,9 +2,10 @@
 //! can apply them.
 
 use super::{
-    BackupError, ProgressCallback,
-    format::{BACKUP, Header, LineReader, Row},
-    write::RECORDS_BACKED_UP,
+    BackupError, Encryption, ProgressCallback,
+    format::{BACKUP, FileDigest, Header, LineReader, Row},
+    stored_bytes::BackupText,
+    write::LASTING_RECORDS,
 };
 use crate::{
     Progress,
@@ -13,11 +14,11 @@ use crate::{
 };
 use charter_events::{Event, Hash, Head, StoredEvent, Timestamp, UserId};
 use charter_policy::Policy;
-use charter_store::{Key32, PasswordHash, Record, RecordKind, chain, chain::Verifier};
+use charter_store::{Key32, PasswordHash, Record, RecordKind, WrappingKeys, chain, chain::Verifier};
 use charter_transparency::{Signer, origin};
 use std::{
-    collections::{BTreeMap, BTreeSet},
-    io::{self, BufRead},
+    collections::BTreeMap,
+    io::{self, BufRead, BufReader},
 };
 
 /// The contents of a backup.
@@ -27,8 +28,6 @@ pub struct Contents {
     pub head: Head,
     /// When the backup was started.
     pub made_at: Timestamp,
-    /// The number of password hashes.
-    pub passwords: u64,
     /// SHA-256 of the file.
     pub digest: Hash,
     /// The file's size, in bytes.
@@ -46,11 +45,21 @@ pub struct Verified {
     pub(crate) records: Vec<Record>,
     /// The public key that verifies signatures after the backup's last event.
     pub(crate) verifier_key: Option<String>,
-    /// The kinds of which it has at least one record.
-    pub record_kinds: BTreeSet<RecordKind>,
+    /// Whether it has the sign-ins and decisions of its time. Version 1 of the format has them only on request.
+    pub has_activity: bool,
+    pub encryption: Encryption,
+    /// A restore reads the file again with these keys.
+    pub(crate) wrapping: WrappingKeys,
 }
 
-/// Checks that a backup is complete, unchanged, and one chain of events.
+impl Verified {
+    /// Returns the number of password hashes, unless they can't be decrypted.
+    pub fn password_count(&self) -> Option<usize> {
+        (self.encryption != Encryption::WithOtherKey).then_some(self.passwords.len())
+    }
+}
+
+/// Checks that a backup is complete, unchanged, and one chain of events. That needs no wrapping key.
 ///
 /// # Errors
 /// [`BackupError::Line`], [`BackupError::Chain`] with the first invalid line; [`BackupError::File`];
@@ -59,7 +68,7 @@ pub fn check(
     input: &mut (dyn BufRead + Send),
     progress: ProgressCallback<'_>,
 ) -> Result<Contents, BackupError> {
-    let mut file = BackupReader::begin(input)?;
+    let mut file = BackupReader::begin(input, &WrappingKeys::default())?;
     while let Some(entry) = file.next()? {
         file.report_progress(&entry, progress)?;
     }
@@ -72,13 +81,15 @@ pub fn check(
 /// As [`check`]; [`BackupError::Replay`].
 pub fn verify(
     input: &mut (dyn BufRead + Send),
+    wrapping: &WrappingKeys,
     progress: ProgressCallback<'_>,
 ) -> Result<Verified, BackupError> {
-    let mut file = BackupReader::begin(input)?;
+    let mut file = BackupReader::begin(input, wrapping)?;
     let mut policy = Policy::new();
     let mut passwords = BTreeMap::new();
     let mut records = Vec::new();
-    let mut record_kinds = BTreeSet::new();
+    let [plain_format, _] = BACKUP;
+    let mut has_activity = file.first.format != plain_format;
     let mut verifier_key = None;
     while let Some(entry) = file.next()? {
         file.report_progress(&entry, progress)?;
@@ -98,12 +109,22 @@ pub fn verify(
                 passwords.insert(user, hash);
             }
             Entry::Record(record) => {
-                record_kinds.insert(record.kind);
-                records.extend(Some(record).filter(|record| RECORDS_BACKED_UP.contains(&record.kind)));
+                has_activity |= record.kind == RecordKind::SignIn;
+                records.extend(Some(record).filter(|record| LASTING_RECORDS.contains(&record.kind)));
             }
+            Entry::Encrypted => {}
         }
     }
-    Ok(Verified { contents: file.contents()?, policy, passwords, records, verifier_key, record_kinds })
+    Ok(Verified {
+        contents: file.contents()?,
+        policy,
+        passwords,
+        records,
+        verifier_key,
+        has_activity,
+        encryption: file.encryption,
+        wrapping: wrapping.clone(),
+    })
 }
 
 fn new_verifier_key(event: &Event) -> Option<String> {
@@ -116,7 +137,7 @@ pub(crate) fn read_events(
     input: &mut (dyn BufRead + Send),
     mut take: impl FnMut(StoredEvent) -> io::Result<()>,
 ) -> Result<Contents, BackupError> {
-    let mut file = BackupReader::begin(input)?;
+    let mut file = BackupReader::begin(input, &WrappingKeys::default())?;
     while let Some(entry) = file.next()? {
         if let Entry::Event(event) = entry {
             take(event)?;
@@ -141,24 +162,39 @@ pub(super) enum Entry {
         hash: PasswordHash,
     },
     Record(Record),
+    /// A secret that needs a wrapping key which was not given.
+    Encrypted,
 }
 
 /// Reads a backup line by line.
 pub(super) struct BackupReader<'a> {
-    lines: LineReader<'a>,
+    lines: LineReader<BufReader<BackupText<'a>>>,
+    wrapping: WrappingKeys,
+    pub(super) encryption: Encryption,
     first: Header,
     verifier: Verifier,
     has_keys: bool,
-    passwords: u64,
-    end: Option<(Hash, u64)>,
+    end: Option<FileDigest>,
 }
 
 impl<'a> BackupReader<'a> {
-    pub(super) fn begin(input: &'a mut (dyn BufRead + Send)) -> Result<Self, BackupError> {
-        let mut lines = LineReader::new(input);
-        let first = lines.first(BACKUP)?;
+    pub(super) fn begin(
+        input: &'a mut (dyn BufRead + Send),
+        wrapping: &WrappingKeys,
+    ) -> Result<Self, BackupError> {
+        let mut lines = LineReader::new(BackupText::open(input)?);
+        let first = lines.first(&BACKUP)?;
+        let encryption = Encryption::of(first.key_check.as_deref(), wrapping);
         let verifier = Verifier::from_start(first.log_id);
-        Ok(Self { lines, first, verifier, has_keys: false, passwords: 0, end: None })
+        Ok(Self {
+            lines,
+            wrapping: wrapping.clone(),
+            encryption,
+            first,
+            verifier,
+            has_keys: false,
+            end: None,
+        })
     }
 
     /// Reads the next line; `None` after the last line was checked.
@@ -175,7 +211,13 @@ impl<'a> BackupReader<'a> {
     }
 
     fn read_row(&mut self) -> Result<Option<Entry>, BackupError> {
-        let row: Row = self.lines.row()?;
+        let Some(row) = self.lines.secret_row(&self.wrapping)? else {
+            if self.encryption != Encryption::WithOtherKey {
+                return Err(self.lines.wrong("it can't be decrypted"));
+            }
+            self.has_keys = true;
+            return self.require_head().map(|()| Some(Entry::Encrypted));
+        };
         match row {
             Row::Installation { tag_key, signing_key } if !self.has_keys => {
                 self.has_keys = true;
@@ -183,13 +225,12 @@ impl<'a> BackupReader<'a> {
                 Ok(Some(Entry::Installation { tag_key, signing_key }))
             }
             Row::Password { user, hash } if self.has_keys => {
-                self.passwords = self.passwords.saturating_add(1);
                 Ok(Some(Entry::Password { user, hash: PasswordHash::new(hash) }))
             }
             Row::Record(row) if self.has_keys => Ok(Some(Entry::Record(row.into()))),
             Row::End { rows, sha256 } if self.has_keys => {
-                let file_digest = self.lines.end(rows, sha256)?;
-                self.end = Some((file_digest.digest, file_digest.bytes));
+                self.lines.end(rows, sha256)?;
+                self.end = Some(self.lines.input().get_ref().file_digest());
                 Ok(None)
             }
             Row::Installation { .. }
@@ -235,13 +276,7 @@ impl<'a> BackupReader<'a> {
 
     /// Returns the contents, after the last line was read.
     pub(super) fn contents(&self) -> Result<Contents, BackupError> {
-        let (digest, bytes) = self.end.ok_or(BackupError::Changed)?;
-        Ok(Contents {
-            head: self.verifier.head(),
-            made_at: self.first.made_at,
-            passwords: self.passwords,
-            digest,
-            bytes,
-        })
+        let FileDigest { digest, bytes } = self.end.ok_or(BackupError::Changed)?;
+        Ok(Contents { head: self.verifier.head(), made_at: self.first.made_at, digest, bytes })
     }
 }

@@ -1,12 +1,13 @@
-//! Says whether a restore would work now, by reading the files that it would use. The doctor, the listing, a trial, the
-//! metrics and `/readyz` all take this one answer.
+//! Finds the bad and the missing files among those that a restore would use. That is cheap enough for a server to do
+//! every minute, and so the metrics and `/readyz` take this answer. The module `roll_forward::rehearsal` has the exact
+//! answer, which also notices a file that is older than its neighbours.
 
 use super::{
     BackupError, BadFile, BadFiles, Installation, KeptBackup, Place, SegmentPart, check, place::logs_in,
     place_file::PlaceFile,
 };
 use charter_events::{LogId, Offset, Timestamp};
-use std::{collections::HashMap, fmt, io::BufReader};
+use std::{collections::HashMap, io::BufReader};
 
 /// A segment or a whole backup never changes, so it is read again only after this time.
 const TRUSTED_SECONDS: u32 = 24 * 3_600;
@@ -26,9 +27,6 @@ pub struct Restorable {
     pub last: Offset,
     /// The last event that any file of the current history has, or has had.
     pub last_known: Offset,
-    /// The last event that the key file or the secrets file has seen. The events up to there may not be due for a
-    /// backup.
-    pub last_seen: Offset,
     /// All bad files that the restore would meet, also those that another file makes up for.
     pub bad_files: Vec<BadFile>,
     pub key_file_fault: Option<String>,
@@ -37,17 +35,11 @@ pub struct Restorable {
 }
 
 impl Restorable {
-    /// Whether the restore would find nothing missing.
-    pub fn is_complete(&self) -> bool {
-        self.faults().is_empty() && self.last_seen <= self.last
-    }
-
     /// Notes the event at which the key file or the secrets file was written.
     fn note_head(&mut self, installation: &Installation, head: Offset, made_at: Timestamp, now: Timestamp) {
         if installation.timelines.all().iter().any(|timeline| timeline.made_at > made_at) {
             return;
         }
-        self.last_seen = self.last_seen.max(head);
         if !installation.segments.is_empty() && made_at.plus_seconds(SEGMENT_FOLLOWS_SECONDS) < now {
             self.last_known = self.last_known.max(head);
         }
@@ -64,21 +56,6 @@ impl Restorable {
         });
         let of_files = [&self.key_file_fault, &self.secrets_file_fault, &self.timeline_fault];
         gap.into_iter().chain(of_files.into_iter().flatten().cloned()).collect()
-    }
-}
-
-impl fmt::Display for Restorable {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self.faults().as_slice() {
-            [] if self.last == Offset::ZERO => write!(f, "there is nothing to restore"),
-            [] if self.is_complete() => write!(f, "a restore would work, up to event {}", self.last),
-            [] => write!(
-                f,
-                "a restore would reach event {}, and lack the known events up to {}",
-                self.last, self.last_seen
-            ),
-            faults => write!(f, "a restore would fail or be incomplete: {}", faults.join("; ")),
-        }
     }
 }
 
@@ -183,6 +160,7 @@ impl Examiner {
             self.abandoned_backups.insert(backup.name.clone(), timeline);
             return Ok(false);
         };
+        backup.encryption.require_key(&format!("`{}`", backup.name))?;
         check(&mut BufReader::new(file), &mut |_| true)?;
         self.intact_until.insert(name_on_timeline, now.plus_seconds(TRUSTED_SECONDS));
         Ok(true)

@@ -2,9 +2,9 @@
 //! The log keeps its id, offsets, times and hashes.
 
 use super::{
-    BackupError, Contents, ProgressCallback,
+    BackupError, Contents, ProgressCallback, Verified,
     read::{BackupReader, Entry},
-    write::RECORDS_BACKED_UP,
+    write::LASTING_RECORDS,
 };
 use crate::{Progress, secrets::Hex};
 use charter_events::{Head, Offset, StoredEvent, UserId};
@@ -39,14 +39,15 @@ pub(crate) struct Additions<'a> {
 pub(crate) async fn restore_file(
     store: &dyn Store,
     file: &mut (impl Read + Seek + Send),
-    contents: Contents,
+    verified: &Verified,
     additions: Additions<'_>,
     progress: ProgressCallback<'_>,
 ) -> Result<Head, BackupError> {
     require_empty(store).await?;
     file.rewind()?;
     let mut input = BufReader::new(file);
-    let mut file = BackupReader::begin(&mut input)?;
+    let mut file = BackupReader::begin(&mut input, &verified.wrapping)?;
+    let contents = verified.contents;
     let original_id = store.head().await?.log_id;
     if original_id == file.empty().log_id {
         return write_all(store, &mut file, contents, additions, progress).await;
@@ -133,7 +134,8 @@ impl RestoreWriter<'_> {
                     self.flush().await?;
                     self.installation(&tag_key, signing_key.as_ref()).await?;
                 }
-                Entry::Record(record) if RECORDS_BACKED_UP.contains(&record.kind) => {}
+                Entry::Encrypted => self.flush().await?,
+                Entry::Record(record) if LASTING_RECORDS.contains(&record.kind) => {}
                 // The blocks of decisions may not fit into memory.
                 Entry::Record(record) if record.user.is_none() => {
                     self.secrets(&[SecretWrite::PutRecord(record)]).await?
@@ -171,6 +173,9 @@ impl RestoreWriter<'_> {
     }
 
     async fn flush(&mut self) -> Result<(), BackupError> {
+        if self.events.is_empty() {
+            return Ok(());
+        }
         let events = std::mem::take(&mut self.events);
         Ok(self.append.write(&Batch { events, ..Batch::default() }).await?)
     }

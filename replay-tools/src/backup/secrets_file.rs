@@ -2,22 +2,23 @@
 //! replaced, so a secret that has ended leaves the place. It has no sessions, links, setup codes or challenges.
 
 use super::{
-    BackupError,
+    BackupError, Encoding, Encryption,
     format::{LineReader, LineWriter},
-    write::RECORDS_BACKED_UP,
+    write::LASTING_RECORDS,
 };
 use crate::secrets::{Hex, RecordRow};
 use charter_events::{Hash, LogId, Offset, Timestamp, UserId};
 use charter_store::{
     CredentialKind, CredentialRow, EXPORT_ROWS_MAX, Key32, PasswordHash, Record, RecordQuery, SecretHash,
-    Store, StoreError,
+    Store, StoreError, WrappingKeys,
 };
 use serde::{Deserialize, Serialize};
 use std::{collections::BTreeMap, io::BufRead};
 use uuid::Uuid;
 use zeroize::Zeroizing;
 
-const FORMAT: &str = "charter-backup-secrets.v1";
+/// Version 2 is encrypted.
+const FORMATS: [&str; 2] = ["charter-backup-secrets.v1", "charter-backup-secrets.v2"];
 const WARNING: &str = "keys of the installation, and hashes of passwords and tokens: keep secret";
 const ROWS_MAX: usize = 20_000_000;
 const DAY_MICROS: i64 = 86_400_000_000;
@@ -53,6 +54,8 @@ struct Header {
     head_after: Offset,
     timeline: u32,
     made_at: Timestamp,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    key_check: Option<String>,
 }
 
 #[derive(Serialize, Deserialize)]
@@ -139,12 +142,14 @@ impl Secrets {
         })
     }
 
-    pub(super) fn write(&self) -> Result<Zeroizing<Vec<u8>>, BackupError> {
+    pub(super) fn write(&self, encoding: &Encoding) -> Result<Zeroizing<Vec<u8>>, BackupError> {
         let Self { log_id, head, head_hash, head_after, timeline, made_at, .. } = *self;
         let mut file = Zeroizing::new(Vec::new());
         let mut lines = LineWriter::new(&mut *file);
+        let key_check = encoding.key_check()?;
+        let [plain_format, encrypted_format] = FORMATS;
         lines.line(&Header {
-            format: FORMAT.to_owned(),
+            format: if key_check.is_some() { encrypted_format } else { plain_format }.to_owned(),
             warning: WARNING.to_owned(),
             log_id,
             head,
@@ -152,20 +157,22 @@ impl Secrets {
             head_after,
             timeline,
             made_at,
+            key_check,
         })?;
-        lines.row(&Row::Installation {
+        let keys = Row::Installation {
             tag_key: Hex::new(self.tag_key.expose()),
             cursor_key: Hex::new(self.cursor_key.expose()),
             signing_key: self.signing_key.as_ref().map(|key| Hex::new(key.expose())),
-        })?;
+        };
+        lines.secret_row(&keys, encoding)?;
         for (user, hash) in &self.passwords {
-            lines.row(&Row::Password { user: *user, hash: hash.expose().to_owned() })?;
+            lines.secret_row(&Row::Password { user: *user, hash: hash.expose().to_owned() }, encoding)?;
         }
         for (hash, row) in &self.tokens {
-            lines.row(&Row::Token(TokenRow::new(hash, row)))?;
+            lines.secret_row(&Row::Token(TokenRow::new(hash, row)), encoding)?;
         }
         for record in &self.records {
-            lines.row(&Row::Record(record.clone().into()))?;
+            lines.secret_row(&Row::Record(record.clone().into()), encoding)?;
         }
         lines.end()?;
         Ok(file)
@@ -175,12 +182,16 @@ impl Secrets {
 /// Reads a whole secrets file.
 ///
 /// # Errors
-/// [`BackupError::Line`] with the first invalid line; [`BackupError::File`].
-pub fn read_secrets(input: &mut (dyn BufRead + Send)) -> Result<Secrets, BackupError> {
+/// [`BackupError::Line`] with the first invalid line; [`BackupError::File`]; [`BackupError::OtherWrappingKey`].
+pub fn read_secrets(
+    input: &mut (dyn BufRead + Send),
+    wrapping: &WrappingKeys,
+) -> Result<Secrets, BackupError> {
     let mut lines = LineReader::new(input);
-    let Header { log_id, head, head_hash, head_after, timeline, made_at, .. } =
-        lines.header(FORMAT, |header: &Header| &header.format)?;
-    let Row::Installation { tag_key, cursor_key, signing_key } = lines.row()? else {
+    let Header { log_id, head, head_hash, head_after, timeline, made_at, key_check, .. } =
+        lines.header(&FORMATS, |header: &Header| &header.format)?;
+    Encryption::of(key_check.as_deref(), wrapping).require_key("the secrets file")?;
+    let Some(Row::Installation { tag_key, cursor_key, signing_key }) = lines.secret_row(wrapping)? else {
         return Err(lines.wrong("the keys of the installation belong there"));
     };
     let mut secrets = Secrets {
@@ -198,7 +209,7 @@ pub fn read_secrets(input: &mut (dyn BufRead + Send)) -> Result<Secrets, BackupE
         records: Vec::new(),
     };
     for _ in 0..=ROWS_MAX {
-        match lines.row()? {
+        match lines.secret_row(wrapping)?.ok_or_else(|| lines.wrong("it can't be decrypted"))? {
             Row::Password { user, hash } => {
                 secrets.passwords.insert(user, PasswordHash::new(hash));
             }
@@ -236,7 +247,7 @@ async fn tokens_of(store: &dyn Store) -> Result<Vec<(SecretHash, CredentialRow)>
 async fn records_of(store: &dyn Store) -> Result<Vec<Record>, StoreError> {
     let mut records = Vec::new();
     // No whole backup has the kept names, because an old backup must not bring back the name of an erased user.
-    for kind in RECORDS_BACKED_UP.into_iter().chain([charter_store::RecordKind::KeptNames]) {
+    for kind in LASTING_RECORDS.into_iter().chain([charter_store::RecordKind::KeptNames]) {
         let mut query = RecordQuery::of_kind(kind);
         loop {
             let page = store.records(query).await?;

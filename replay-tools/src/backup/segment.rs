@@ -3,22 +3,20 @@
 
 use super::{
     BackupError, ListedFile,
-    format::{LineReader, LineWriter},
+    format::{COMPRESSION_LEVEL, LineReader, LineWriter},
     kept::{HASH_DIGITS, split_name},
 };
 use charter_events::{EventJson, Hash, Head, LogId, Offset, StoredEvent, Timestamp};
 use charter_store::chain::{self, Verifier};
 use flate2::{Compression, bufread::GzDecoder, write::GzEncoder};
 use serde::{Deserialize, Serialize};
-use std::io::{self, BufReader, Read};
+use std::io::{self, BufRead, BufReader, Read};
 
 const FORMAT: &str = "charter-segment.v1";
 /// A segment ends with the command that reaches this number of events.
 pub(super) const FULL_EVENTS: usize = 20_000;
 /// The most bytes that are decompressed. Only a single huge command can come near this size.
 const TEXT_BYTES_MAX: u64 = 2 << 30;
-/// Hashes and ids make up most of a compressed event, so higher levels gain little.
-const COMPRESSION_LEVEL: u32 = 3;
 
 /// A segment in a folder or a bucket, as its name describes it.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -97,7 +95,7 @@ impl SegmentHeader {
     /// Reads the first line from the beginning of a file.
     pub(super) fn read(start: &[u8]) -> Result<Self, BackupError> {
         let mut text = BufReader::new(GzDecoder::new(start));
-        LineReader::new(&mut text).header(FORMAT, |header: &Self| &header.format)
+        LineReader::new(&mut text).header(&[FORMAT], |header: &Self| &header.format)
     }
 
     pub(super) fn file_name(&self) -> String {
@@ -154,7 +152,7 @@ pub fn write_segment(
 /// Reads a segment, and checks that it is complete, unchanged, and one chain of whole commands.
 ///
 /// # Errors
-/// [`BackupError::Line`], [`BackupError::Chain`]; [`BackupError::File`] if the compression is damaged.
+/// [`BackupError::Line`], [`BackupError::Chain`]; [`BackupError::File`] if something follows the segment.
 pub fn read_segment(file: &[u8]) -> Result<Segment, BackupError> {
     let mut unread = file;
     let segment = read_lines(&mut LineReader::new(&mut BufReader::new(
@@ -166,8 +164,8 @@ pub fn read_segment(file: &[u8]) -> Result<Segment, BackupError> {
     Ok(segment)
 }
 
-fn read_lines(lines: &mut LineReader<'_>) -> Result<Segment, BackupError> {
-    let header = lines.header(FORMAT, |header: &SegmentHeader| &header.format)?;
+fn read_lines(lines: &mut LineReader<impl BufRead>) -> Result<Segment, BackupError> {
+    let header = lines.header(&[FORMAT], |header: &SegmentHeader| &header.format)?;
     if header.previous.is_some_and(|previous| previous.offset == Offset::ZERO) {
         return Err(lines.wrong("it names an event before the first event"));
     }

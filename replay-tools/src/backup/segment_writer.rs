@@ -4,7 +4,7 @@
 //! lost file needs no special handling. Segments are always made from the store, and never from other segments.
 
 use super::{
-    BackupError, BadFile, KeptSegment, Place, Secrets, SegmentPart, Timelines,
+    BackupError, BadFile, Encoding, KeptSegment, Place, Secrets, SegmentPart, Timelines,
     format::digest_of_rows,
     key_file::KeyFile,
     place_file::{PlaceFile, START_BYTES},
@@ -33,6 +33,8 @@ pub struct SegmentWriter {
     own_segments: BTreeSet<String>,
     key_file: Option<LastWrite>,
     secrets_file: Option<LastWrite>,
+    /// Whether these two writes were encrypted.
+    has_encrypted: bool,
 }
 
 /// What a round has done.
@@ -51,14 +53,14 @@ struct LastWrite {
 }
 
 impl LastWrite {
-    fn of(content: &[u8]) -> Self {
+    fn of(rows: Hash, content: &[u8]) -> Self {
         let start = content.get(..START_BYTES).unwrap_or(content);
-        Self { rows: digest_of_rows(content), start: Zeroizing::new(start.to_vec()) }
+        Self { rows, start: Zeroizing::new(start.to_vec()) }
     }
 
-    /// Whether the write had the same rows as `content`, and the file was not replaced or deleted since.
-    async fn is_current(&self, file: &PlaceFile<'_>, content: &[u8]) -> Result<bool, BackupError> {
-        if self.rows != digest_of_rows(content) {
+    /// Whether the write had these rows, and the file was not replaced or deleted since.
+    async fn is_current(&self, file: &PlaceFile<'_>, rows: Hash) -> Result<bool, BackupError> {
+        if self.rows != rows {
             return Ok(false);
         }
         match file.read_start().await {
@@ -76,7 +78,13 @@ struct OwnSegments {
 
 impl SegmentWriter {
     pub const fn new(place: Place) -> Self {
-        Self { place, own_segments: BTreeSet::new(), key_file: None, secrets_file: None }
+        Self {
+            place,
+            own_segments: BTreeSet::new(),
+            key_file: None,
+            secrets_file: None,
+            has_encrypted: false,
+        }
     }
 
     /// Replaces the key file and the secrets file if they are outdated, and then writes the events that no segment has.
@@ -110,11 +118,18 @@ impl SegmentWriter {
         let own = self.list(store).await?;
         let timeline = own.timelines.current();
         let mut round = Round::default();
+        let encoding = self.place.encoding(store, now).await?;
+        if self.has_encrypted != encoding.encryption().is_some() {
+            self.has_encrypted = !self.has_encrypted;
+            self.key_file = None;
+            self.secrets_file = None;
+        }
         if !self.has_current_keys(store, head.log_id, now).await? {
             round.old_key_file = self.protect_keys(store, policy, &own.timelines, now).await?;
-            self.key_file = Some(LastWrite::of(&self.place.write_key_file(store, now).await?.bytes));
+            let written = self.place.write_key_file(store, now).await?;
+            self.key_file = Some(LastWrite::of(written.rows, &written.bytes));
         }
-        self.update_secrets(store, timeline, now).await?;
+        self.update_secrets(store, timeline, &encoding, now).await?;
         for gap in gaps(&own.segments, head.offset) {
             round.segments += self.write(store, timeline, gap).await?;
         }
@@ -242,8 +257,8 @@ impl SegmentWriter {
         now: Timestamp,
     ) -> Result<bool, BackupError> {
         let Some(last_write) = &self.key_file else { return Ok(false) };
-        let content = KeyFile::of_store(store, now).await?;
-        last_write.is_current(&self.place.key_file(log_id), &content.bytes).await
+        let content = KeyFile::of_store(store, now, &Encoding::Plain).await?;
+        last_write.is_current(&self.place.key_file(log_id), content.rows).await
     }
 
     /// Fails if replacing the key file would lose a key. A file that the abandoned history wrote before the last
@@ -261,6 +276,8 @@ impl SegmentWriter {
             Err(BackupError::Archived(_)) if has_all_keys(store, policy).await? => {
                 return self.place.key_file(store.head().await?.log_id).delete().await.map(|()| None);
             }
+            // The wrapping key was lost and replaced. The caller still checks which history has written the file.
+            Err(BackupError::OtherWrappingKey(_)) if has_all_keys(store, policy).await? => return Ok(None),
             Err(foreign @ BackupError::ForeignKeys { .. }) => {
                 let Some(restore) = timelines.all().last() else { return Err(foreign) };
                 let keys = self.place.keys(restore.log_id).await?;
@@ -283,20 +300,22 @@ impl SegmentWriter {
         &mut self,
         store: &dyn Store,
         timeline: u32,
+        encoding: &Encoding,
         now: Timestamp,
     ) -> Result<(), BackupError> {
         let secrets = Secrets::of_store(store, timeline, now).await?;
-        let content = secrets.write()?;
+        let rows = digest_of_rows(&secrets.write(&Encoding::Plain)?);
         let file = self.place.secrets_file(secrets.log_id);
         if let Some(last_write) = &self.secrets_file
-            && last_write.is_current(&file, &content).await?
+            && last_write.is_current(&file, rows).await?
         {
             return Ok(());
         }
+        let content = secrets.write(encoding)?;
         let _lock = file.lock()?;
         self.place.require_current(store).await?;
         file.put_locked(&content).await?;
-        self.secrets_file = Some(LastWrite::of(&content));
+        self.secrets_file = Some(LastWrite::of(rows, &content));
         Ok(())
     }
 

@@ -69,7 +69,7 @@ impl Timeline {
     /// [`BackupError::Line`].
     pub fn read(mut file: &[u8]) -> Result<Self, BackupError> {
         let mut lines = LineReader::new(&mut file);
-        let timeline = lines.header(FORMAT, |line: &TimelineLine| &line.format)?.timeline;
+        let timeline = lines.header(&[FORMAT], |line: &TimelineLine| &line.format)?.timeline;
         if !(FIRST_TIMELINE..timeline.number).contains(&timeline.parent) {
             return Err(lines.wrong("its parent is not an earlier timeline"));
         }

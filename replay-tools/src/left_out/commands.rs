@@ -16,6 +16,8 @@ const COMPARISONS_MAX: usize = 10_000;
 pub struct LeftOutCommand {
     /// The positions of its events among the left-out events.
     pub events: Range<usize>,
+    /// The offset of its first event.
+    pub offset: Offset,
     /// Whether it ended a way in, or any access apart from that to the objects that it deleted. A command that can't be
     /// compared with the state before it counts too.
     pub takes_access: bool,
@@ -33,25 +35,23 @@ pub(crate) fn commands_after(left_out: &LeftOut<'_>, after: Offset) -> Vec<LeftO
         position = positions.end;
         let before = policy.clone();
         policy = policy.and_then(|policy| applied(policy, events));
-        if events.first().is_none_or(|event| event.offset <= after) {
-            continue;
-        }
+        let Some(first) = events.first().filter(|event| event.offset > after) else { continue };
         let effect = events.iter().map(effect_of).max().unwrap_or(TypicalEffect::None);
         comparisons += usize::from(effect == TypicalEffect::Depends);
         let takes_access = match (effect, before.as_ref().zip(policy.as_ref())) {
             (TypicalEffect::None, _) => false,
             (TypicalEffect::Depends, Some((before, after))) if comparisons <= COMPARISONS_MAX => {
-                ends_access(before, after, events.first().map_or(left_out.now, |event| event.recorded_at))
+                ends_access(before, after, first.recorded_at)
             }
             (TypicalEffect::Depends | TypicalEffect::EndsWayIn, _) => true,
         };
-        commands.push(LeftOutCommand { events: positions, takes_access });
+        commands.push(LeftOutCommand { events: positions, offset: first.offset, takes_access });
     }
     commands
 }
 
 /// Returns `None` after a gap.
-fn applied(mut policy: Policy, events: &[StoredEvent]) -> Option<Policy> {
+pub(super) fn applied(mut policy: Policy, events: &[StoredEvent]) -> Option<Policy> {
     events.iter().all(|event| replay::apply(&mut policy, event).is_ok()).then_some(policy)
 }
 

@@ -50,7 +50,10 @@ pub async fn choose_backup(
             let Some(file) = place.open_backup_of(installation, chosen, backup).await? else {
                 return Ok(None);
             };
-            let verified = verify(&mut BufReader::new(&file), &mut *progress)?;
+            if !goal.lacks_wrapping_key {
+                backup.encryption.require_key(&format!("`{}`", backup.name))?;
+            }
+            let verified = verify(&mut BufReader::new(&file), place.wrapping(), &mut *progress)?;
             Ok(Some(Start { name: backup.name.clone(), file, verified }))
         };
         match opening.await {
@@ -62,12 +65,29 @@ pub async fn choose_backup(
     Ok(None)
 }
 
+/// Returns the start of a restore from a place without a usable whole backup, if the place has segments.
+///
+/// # Errors
+/// If the first segment or the secrets file can't be used. Only that file has the installation's keys then.
+pub async fn start_of_segments(
+    place: &Place,
+    installation: &Installation,
+) -> Result<Option<Start>, BackupError> {
+    let log_id = installation.log_id;
+    let Some(first_segment) = installation.segments.first() else { return Ok(None) };
+    let secrets = place.secrets(log_id).await?;
+    let secrets = secrets.ok_or_else(|| BackupError::Missing(place.secrets_file_address(log_id)))?;
+    let file = place.first_backup(installation, &secrets).await?;
+    let verified = verify(&mut BufReader::new(&file), place.wrapping(), &mut |_| true)?;
+    Ok(Some(Start { name: first_segment.name.clone(), file, verified }))
+}
+
 impl Sources {
     /// Adds the key file. Of a damaged file, it adds the keys that can still be read.
     ///
     /// # Errors
-    /// If the file is missing or archived, or the place does not answer.
-    pub async fn read_key_file(&mut self, place: &Place) -> Result<(), BackupError> {
+    /// If the file is missing or archived, needs another wrapping key, or the place does not answer.
+    pub async fn read_key_file(&mut self, place: &Place, goal: &Goal) -> Result<(), BackupError> {
         let log_id = self.backup.contents.head.log_id;
         match place.keys(log_id).await {
             Ok(Some(keys)) => self.add_key_file(keys),
@@ -76,6 +96,10 @@ impl Sources {
                 self.user_keys.extend(place.salvaged_keys(log_id).await?);
                 self.keys_head = Some(Default::default());
                 self.lost_files.push(damage.to_string());
+                Ok(())
+            }
+            Err(encrypted @ BackupError::OtherWrappingKey(_)) if goal.lacks_wrapping_key => {
+                self.lost_files.push(encrypted.to_string());
                 Ok(())
             }
             Err(error) => Err(error),

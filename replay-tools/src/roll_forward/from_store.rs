@@ -5,9 +5,9 @@ use super::{
     chains::{Chains, Link, back},
     proof::Witness,
 };
-use crate::backup::{BackupError, FIRST_TIMELINE, Secrets};
+use crate::backup::{BackupError, FIRST_TIMELINE, Secrets, UserKeys};
 use charter_events::{Head, Offset, StoredEvent, Timestamp};
-use charter_store::{EXPORT_ROWS_MAX, READ_EVENTS_MAX, Store, StoreError, chain};
+use charter_store::{READ_EVENTS_MAX, Store, StoreError, chain};
 
 const OLD_STORE: &str = "the old store";
 
@@ -33,13 +33,8 @@ impl Sources {
         let secrets = Secrets::of_store(store, FIRST_TIMELINE, now).await?;
         self.keys_head = self.keys_head.max(Some(secrets.head));
         self.secrets.push(secrets);
-        let mut after = None;
-        loop {
-            let page = store.user_keys_after(after, EXPORT_ROWS_MAX).await?;
-            let Some((last, _)) = page.last() else { return Ok(()) };
-            after = Some(*last);
-            self.user_keys.extend(page);
-        }
+        self.user_keys.extend(UserKeys::of_store(store, now).await?.keys);
+        Ok(())
     }
 
     /// Adds the events of a store without trusting them. If an event is damaged or missing, returns the head before it.

@@ -11,6 +11,8 @@ pub struct Goal {
     /// The hashes of heads to follow: a signed head, or a head of sources that disagree or that were abandoned.
     pub trusted_hashes: Vec<Hash>,
     pub ignores_signed_heads: bool,
+    /// Whether to restore the events although the secrets in the files can't be decrypted.
+    pub lacks_wrapping_key: bool,
     /// The restore to continue. The events of its store must be among the sources.
     pub earlier: Option<EarlierRestore>,
 }

@@ -10,8 +10,8 @@ use super::{
 };
 use crate::{
     ToolError,
-    backup::{BackupError, Secrets, Verified},
-    left_out::{Comparison, Judgement, LeftOut, LeftOutCommand, commands_after},
+    backup::{BackupError, BadFile, Secrets, Verified},
+    left_out::{Comparison, Judgement, LeftOut, LeftOutCommand, Repetition, commands_after},
     replay::{self, NotApplied},
 };
 use charter_events::{Head, Offset, SealedProfile, StoredEvent, Timestamp, UserId};
@@ -39,6 +39,15 @@ pub struct Judgements {
     pub abandoned: Option<Judgement>,
     /// The commands that the operator has abandoned, in their order.
     pub abandoned_commands: Vec<LeftOutCommand>,
+}
+
+impl Judgements {
+    /// Returns the abandoned commands that the operator must repeat or decline, because their access would be back. An
+    /// operator who abandons deletions wants the access to the deleted objects back, so that access does not count.
+    pub fn abandoned_revocations(&self) -> impl Iterator<Item = &LeftOutCommand> {
+        let is_any_access_back = self.abandoned.as_ref().is_some_and(Judgement::needs_operator);
+        self.abandoned_commands.iter().filter(move |command| is_any_access_back && command.takes_access)
+    }
 }
 
 pub struct Recovery {
@@ -292,6 +301,11 @@ impl Recovery {
         &self.sources.signed_notes
     }
 
+    /// Returns the segments and the whole backups that were passed over.
+    pub fn bad_files(&self) -> &[BadFile] {
+        &self.sources.bad_files.files
+    }
+
     /// Returns what could not be read, each with the reason.
     pub fn unread(&self) -> Vec<String> {
         let Sources { bad_files, lost_files, unread, .. } = &self.sources;
@@ -347,6 +361,19 @@ impl Recovery {
             }
         }
         Ok(usable)
+    }
+
+    /// Decides the commands that repeat what these abandoned commands took away. `current` is as for [`Self::judge`].
+    ///
+    /// # Errors
+    /// As [`Judgement::new`].
+    pub fn repeat(
+        &self,
+        chosen: &[&LeftOutCommand],
+        current: &Policy,
+        now: Timestamp,
+    ) -> Result<Repetition, ToolError> {
+        Repetition::new(&self.policy, &self.remainder.left_out, chosen, current, now)
     }
 
     /// Judges the left-out events. `current` is the policy of the restored store.

@@ -2,13 +2,16 @@
 //! restore.
 
 use super::{ChosenSecrets, Recovery, timelines::start_of};
-use crate::backup::{
-    Additions, BackupError, FIRST_TIMELINE, Place, ProgressCallback, Timeline, restore_file,
+use crate::{
+    backup::{Additions, BackupError, FIRST_TIMELINE, Place, ProgressCallback, Timeline, restore_file},
+    left_out::Repetition,
 };
 use charter_commands::{Command, Context, Limits, RecordRestore, RevokeAgent, decide};
-use charter_events::{BackupRestored, CommandId, CommandMeta, Hash, Head, StoredEvent, Timestamp, Via};
+use charter_events::{
+    Actor, BackupRestored, CommandId, CommandMeta, Event, Hash, Head, StoredEvent, Timestamp, Via,
+};
 use charter_policy::{Caller, Policy};
-use charter_store::{Chain, Store, as_of::COMPLETE_RESTORE};
+use charter_store::{Chain, Store, as_of::COMPLETE_RESTORE, restored};
 use std::io::{Read, Seek};
 use uuid::Uuid;
 
@@ -20,6 +23,52 @@ pub struct RestoreRecord {
     pub first_hash: Hash,
     /// The policy after these events.
     pub policy: Policy,
+    /// Whether the store is marked as a copy, because it does not replace its installation.
+    pub is_copy: bool,
+}
+
+impl RestoreRecord {
+    /// Adds commands that repeat what abandoned commands took away. They are written together with the log, so no
+    /// interruption leaves a store without them.
+    ///
+    /// # Errors
+    /// [`BackupError::Record`].
+    pub fn repeat(&mut self, repetition: &Repetition, restored: Head) -> Result<(), BackupError> {
+        let last = self.events.last().ok_or_else(|| BackupError::Record("it has no event".to_owned()))?;
+        let now = last.recorded_at;
+        let mut chain =
+            Chain::new(Head { offset: last.offset, hash: last.hash, recorded_at: now, ..restored });
+        let reason = format!(
+            "The events after {} that a restore abandoned had taken this access away",
+            restored.offset
+        );
+        for events in &repetition.commands {
+            let meta = CommandMeta {
+                command_id: CommandId::new(Uuid::now_v7()),
+                actor: Actor::System,
+                via: Via::Cli,
+                request_id: None,
+                reason: Some(reason.clone()),
+            };
+            self.events.extend(recorded(&mut chain, &mut self.policy, &meta, events, now)?);
+        }
+        Ok(())
+    }
+}
+
+fn recorded(
+    chain: &mut Chain,
+    policy: &mut Policy,
+    meta: &CommandMeta,
+    events: &[Event],
+    now: Timestamp,
+) -> Result<Vec<StoredEvent>, BackupError> {
+    let stored = chain.extend(meta, events, now, &mut Uuid::now_v7);
+    let stored = stored.map_err(|error| BackupError::Record(error.to_string()))?;
+    for event in &stored {
+        crate::replay::apply(policy, event).map_err(|failure| BackupError::Record(failure.why))?;
+    }
+    Ok(stored)
 }
 
 impl Recovery {
@@ -61,15 +110,10 @@ impl Recovery {
                 request_id: None,
                 reason: reason.map(str::to_owned),
             };
-            let stored = chain.extend(&meta, &decided.events, now, &mut Uuid::now_v7);
-            for event in stored.map_err(|error| BackupError::Record(error.to_string()))? {
-                crate::replay::apply(&mut policy, &event)
-                    .map_err(|failure| BackupError::Record(failure.why))?;
-                events.push(event);
-            }
+            events.extend(recorded(&mut chain, &mut policy, &meta, &decided.events, now)?);
         }
         let first = events.first().ok_or_else(|| BackupError::Record("it has no event".to_owned()))?;
-        Ok(RestoreRecord { first_hash: first.hash, events, policy })
+        Ok(RestoreRecord { first_hash: first.hash, events, policy, is_copy: false })
     }
 
     /// Writes everything in one transaction, and returns the store's new head. `backup_file` is read again.
@@ -85,13 +129,19 @@ impl Recovery {
         progress: ProgressCallback<'_>,
     ) -> Result<Head, BackupError> {
         let mut events = self.events().chain(record.events.iter().cloned().map(Ok));
+        let mut writes = secrets.writes.clone();
+        if let Some(first) = record.events.first() {
+            let command = first.command.command_id.as_uuid();
+            writes.extend(self.records_until().map(|time| restored::note_records_until(command, time)));
+            writes.extend(record.is_copy.then(|| restored::mark_as_copy(first.recorded_at)));
+        }
         let additions = Additions {
             events: &mut events,
-            secrets: &secrets.writes,
+            secrets: &writes,
             users_with_key: &secrets.users_with_key,
             cursor_key: secrets.cursor_key.clone(),
         };
-        restore_file(store, backup_file, self.backup().contents, additions, progress).await
+        restore_file(store, backup_file, self.backup(), additions, progress).await
     }
 }
 

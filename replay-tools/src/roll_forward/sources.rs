@@ -79,6 +79,8 @@ impl Sources {
             key_file_made_at: None,
             unread: Vec::new(),
         };
+        let undecrypted = sources.backup.encryption.require_key("the backup").err();
+        sources.lost_files.extend(undecrypted.as_ref().map(ToString::to_string));
         sources.trust(Witness::Backup, "the backup", head.into(), made_at);
         Ok(sources)
     }

@@ -1,14 +1,18 @@
 //! Says what a restore is known to lack. The exit code and the report's last lines follow from this one list. Pure.
 
-use super::{ChosenSecrets, Judgements, Recovery};
-use charter_events::Offset;
+use super::{ChosenSecrets, Judgements, Kept, Recovery, RecoveryError};
+use charter_events::{Offset, Timestamp};
 use std::fmt;
 
 /// What the operator has chosen, besides the goal and the kept credentials.
 #[derive(Debug, Clone, Copy, Default)]
 pub struct Choices {
-    /// A trial judges the place, and so does not miss the events that a running installation has yet to back up.
+    /// A trial gives no one access.
     pub is_trial: bool,
+    /// Whether the operator abandons events, and has yet to say which of their revocations to repeat.
+    pub has_open_choice: bool,
+    /// Whether a revocation that the operator has chosen to repeat can't be repeated safely.
+    pub lacks_repetition: bool,
     /// Whether the operator has named a backup, although the place has a newer backup.
     pub passes_newer_backup: bool,
     /// Whether the operator has given a backup's path, and no place has files of its installation.
@@ -57,10 +61,26 @@ impl Recovery {
         missing.extend(self.sources.lost_files.iter().cloned().map(Missing::File));
         missing.extend(Some(secrets.lost.len()).filter(|count| *count > 0).map(Missing::Secrets));
         let goes_on_from_here = choices.takes_over || (self.is_deliberate && !choices.is_trial);
-        if self.has_newer_rival() || (goes_on_from_here && self.gives_access_back(judgements)) {
+        let gives_access_back =
+            choices.has_open_choice || choices.lacks_repetition || self.gives_access_back(judgements);
+        if self.has_newer_rival() || (goes_on_from_here && gives_access_back) {
             missing.push(Missing::Revocations);
         }
         missing
+    }
+
+    /// Returns what a restore with `--keep-credentials` and no other option lacks.
+    ///
+    /// # Errors
+    /// [`RecoveryError`].
+    pub fn missing_with_credentials(&self, now: Timestamp) -> Result<Vec<Missing>, RecoveryError> {
+        let secrets = self.choose_secrets(Kept::Credentials)?;
+        Ok(self.missing(&secrets, &self.judge(&self.policy, now)?, Choices::default()))
+    }
+
+    /// Returns up to when the sign-ins and decisions are restored. Only a whole backup has them.
+    pub fn records_until(&self) -> Option<Timestamp> {
+        Some(self.backup()).filter(|backup| backup.has_activity).map(|backup| backup.contents.made_at)
     }
 
     fn missing_events(&self, choices: Choices) -> Option<Missing> {
@@ -73,19 +93,15 @@ impl Recovery {
         if choices.passes_newer_backup || is_older_file || are_all_declined {
             return None;
         }
-        let last_of_place = if choices.is_trial { remainder.last_known } else { Offset::MAX };
-        let last = remainder.last_expected.min(last_of_place);
+        let last = remainder.last_expected;
         let first = self.head.offset.plus(1).filter(|first| *first <= last)?;
         Some(Missing::Events { first, last })
     }
 
-    /// An operator who abandons deletions wants the access to the deleted objects back, so that access does not count.
+    /// The operator decides about each abandoned command that could be judged, so those commands don't count.
     fn gives_access_back(&self, judgements: &Judgements) -> bool {
-        let abandons_revocation = judgements.abandoned_commands.iter().any(|command| command.takes_access);
-        let of_abandoned =
-            judgements.abandoned.as_ref().filter(|it| abandons_revocation || it.gap_at.is_some());
         judgements.unproven.needs_operator()
-            || of_abandoned.is_some_and(|judgement| judgement.needs_operator())
+            || judgements.abandoned.as_ref().is_some_and(|judgement| judgement.gap_at.is_some())
             || self.beyond_declined.as_ref().is_some_and(|comparison| !comparison.is_empty())
     }
 }

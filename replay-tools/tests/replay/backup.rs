@@ -6,13 +6,13 @@ use charter_events::{
     Timestamp, UserErased, UserId,
 };
 use charter_replay_tools::{
-    backup::{BackupError, Contents, ProgressCallback, UserKeys, check, read_keys, verify, write},
+    backup::{BackupError, Contents, Encoding, ProgressCallback, UserKeys, check, read_keys, verify, write},
     roll_forward::{ChosenSecrets, Goal, Kept, MissingSecret, Sources},
 };
 use charter_store::{
     Batch, CredentialKind, CredentialRow, IdempotencyKey, IdempotencyRecord, Key32, LogStore, MemoryStore,
     PasswordHash, RECORD_VALUE_BYTES_MAX, Record, RecordKind, RecordQuery, RecordValue, SecretExport,
-    SecretHash, SecretStore, SecretWrite, UserKey, chain::Verifier,
+    SecretHash, SecretStore, SecretWrite, UserKey, WrappingKeys, chain::Verifier,
 };
 use charter_store_conformance::{EventWriter, batch_of, meta, sample_time};
 use charter_testkit::{History, ids};
@@ -101,14 +101,12 @@ pub(crate) async fn installation() -> MemoryStore {
 
 async fn backup(store: &MemoryStore) -> Vec<u8> {
     let mut out = Vec::new();
-    write(store, now(), &mut out, &mut |_| true).await.unwrap();
+    write(store, now(), false, &Encoding::Plain, &mut out, &mut |_| true).await.unwrap();
     out
 }
 
 async fn keys_of(store: &MemoryStore) -> Option<Vec<u8>> {
-    let mut out = Vec::new();
-    charter_replay_tools::backup::write_keys(store, now(), &mut out).await.unwrap();
-    Some(out)
+    Some(UserKeys::of_store(store, now()).await.unwrap().write(&Encoding::Plain).unwrap().to_vec())
 }
 
 pub(crate) fn empty() -> MemoryStore {
@@ -155,9 +153,12 @@ async fn restored_from(
     options: &Options,
     progress: ProgressCallback<'_>,
 ) -> Result<Restored, BackupError> {
-    let mut sources = Sources::new(verify(&mut &verified[..], &mut |_| true)?, &std::env::temp_dir())?;
+    let mut sources = Sources::new(
+        verify(&mut &verified[..], &WrappingKeys::default(), &mut |_| true)?,
+        &std::env::temp_dir(),
+    )?;
     if let Some(keys) = &options.keys {
-        let keys: UserKeys = read_keys(&mut keys.as_slice())?;
+        let keys: UserKeys = read_keys(&mut keys.as_slice(), &WrappingKeys::default())?;
         sources.add_key_file(keys)?;
     }
     let recovery = sources.recover(&mut Cursor::new(verified), &Goal::default(), now()).unwrap();
@@ -279,7 +280,9 @@ async fn factors_spent_proofs_and_keys_are_restored_unless_their_user_was_erased
     };
     let writes = RecordKind::ALL.into_iter().flat_map(records_of).map(SecretWrite::InsertRecord);
     store.write_secrets(&writes.collect::<Vec<_>>()).await.unwrap();
-    let file = backup(&store).await;
+    let mut file = Vec::new();
+    let encoding = Encoding::Compressed(charter_store::WrappingKeys::default());
+    write(&store, now(), false, &encoding, &mut file, &mut |_| true).await.unwrap();
     store.write_secrets(&[SecretWrite::DestroyUserKey { user: bob() }]).await.unwrap();
     let copy = empty();
 
@@ -294,6 +297,12 @@ async fn factors_spent_proofs_and_keys_are_restored_unless_their_user_was_erased
                 | RecordKind::LostTime
                 | RecordKind::KnownErasure
                 | RecordKind::ImportListing
+                | RecordKind::SignIn
+                | RecordKind::DroppedSignIns
+                | RecordKind::Decisions
+                | RecordKind::DecisionPeriod
+                | RecordKind::LostRecords
+                | RecordKind::InactiveIssuer
         );
         // No factor of the log has the record without a user.
         let first = usize::from(kind == RecordKind::Factor);
@@ -316,7 +325,7 @@ async fn backup_contains_no_user_keys_or_credentials() {
 #[tokio::test]
 async fn any_changed_byte_or_truncation_is_detected() {
     let file = backup(&installation().await).await;
-    assert!(verify(&mut &file[..], &mut |_| true).is_ok());
+    assert!(verify(&mut &file[..], &WrappingKeys::default(), &mut |_| true).is_ok());
     for at in 0..file.len() {
         for bit in [0x01, 0x20, 0x80] {
             let mut altered = file.clone();
@@ -355,7 +364,7 @@ async fn damaged_backup_is_reported_without_showing_secrets() {
         ("another format", text.replace("charter-backup.v1", "charter-backup.v9"), 1),
         ("nothing", String::new(), 1),
     ] {
-        match verify(&mut text.as_bytes(), &mut |_| true).unwrap_err() {
+        match verify(&mut text.as_bytes(), &WrappingKeys::default(), &mut |_| true).unwrap_err() {
             BackupError::Line { line: found, why } => {
                 assert_eq!(found, line, "{what}: {why}");
                 assert!(!why.contains("0707") && !why.contains("argon2"), "{why}");

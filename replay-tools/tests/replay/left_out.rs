@@ -449,6 +449,10 @@ impl Decisions {
         self.0.is_empty()
     }
 
+    pub(crate) fn len(&self) -> usize {
+        self.0.len()
+    }
+
     fn are_reported_by(&self, comparison: &Comparison) -> bool {
         let rows = comparison.rows(&|_, _, _| None);
         self.0.iter().all(|(user, _, _)| rows.iter().any(|row| row.users.contains(user)))

@@ -17,7 +17,7 @@ from follower import Follower
 from lists import Lists
 from load import Load
 from model import SHARES, WATCHED, Command, shares_at
-from processes import Server, create_database
+from processes import Server, create_database, create_wrapping_key
 from tables import wait_for_tables
 
 # Each server in service must acknowledge this many commands in each phase.
@@ -32,6 +32,7 @@ class Installation:
             "CHARTER_DATABASE_URL": create_database(),
             "CHARTER_NATS_URL": os.environ["CHARTER_TEST_NATS_URL"],
             "CHARTER_BACKUPS": str(scratch / "backups"),
+            "CHARTER_WRAPPING_KEY_FILE": create_wrapping_key(new, scratch),
         }
         self.servers = [Server(stack, scratch / name, settings) for name in ["first", "second"]]
         first, second = self.servers
@@ -133,7 +134,12 @@ class Installation:
 
     def restore(self, backup: dict[str, Any], commands: dict[int, Command]) -> None:
         # This server has no stream, because it must answer as at the backup, without the later revocations.
-        server = Server(self.stack, self.scratch / "restored", {"CHARTER_DATABASE_URL": create_database()})
+        settings = {
+            "CHARTER_DATABASE_URL": create_database(),
+            "CHARTER_BACKUPS": "none",
+            "CHARTER_WRAPPING_KEY_FILE": self.servers[0].variables["CHARTER_WRAPPING_KEY_FILE"],
+        }
+        server = Server(self.stack, self.scratch / "restored", settings)
         server.run(self.new, "system", "restore", backup["file"], "--keys", backup["keys_file"], "--keep-passwords")
         server.start(self.new)
         server.sign_in(self.new)

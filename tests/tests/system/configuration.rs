@@ -21,7 +21,7 @@ struct ConfiguredInstallation {
 
 impl ConfiguredInstallation {
     fn with_file(text: &str) -> Self {
-        let installation = Installation::new(DatabaseKind::Sqlite).unwrap();
+        let installation = Installation::new(DatabaseKind::Sqlite).unwrap().with_default_backups();
         let file = installation.data_folder(0).join("charter.toml");
         std::fs::write(&file, text).unwrap();
         make_private(&file);
@@ -112,8 +112,9 @@ fn misspelled_variable_prevents_start() {
 
 #[test]
 fn variable_overrides_file_and_source_is_shown() {
-    let text =
-        format!("log = \"debug\"\nstale_decisions = 7\ndatabase_url = \"postgres://a:{SECRET}@b/c\"\n");
+    let text = format!(
+        "log = \"debug\"\nstale_decisions = 7\ndatabase_url = \"postgres://a:{SECRET}@b/c\"\nbackups = \"none\"\n"
+    );
     let configured = ConfiguredInstallation::with_file(&text);
     let mut command = configured.command(&["system", "config", "show"]);
     command.env("CHARTER_STALE_DECISIONS", "9");

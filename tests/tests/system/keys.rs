@@ -275,7 +275,7 @@ async fn wrapped_keys_need_their_wrapping_key_to_serve_or_restore() {
     server.stop().unwrap();
 
     let second = Installation::new(DatabaseKind::Sqlite).unwrap().with_env("CHARTER_PASSWORD", NEW_PASSWORD);
-    let reason = "wrapped by a key that was not given";
+    let reason = "key that was not given";
     assert_refused(&second, &["system", "restore", &backup.file], reason);
     assert_refused(
         &second,

@@ -55,7 +55,10 @@ fn assert_start_fails(installation: &Installation, texts: &[&str]) {
 }
 
 fn installation_with_database(url: &str) -> Installation {
-    Installation::unmigrated(None).unwrap().with_env("CHARTER_DATABASE_URL", url)
+    Installation::unmigrated(None)
+        .unwrap()
+        .with_env("CHARTER_DATABASE_URL", url)
+        .with_env("CHARTER_BACKUPS", "none")
 }
 
 fn installation_with_nats(url: &str) -> Installation {

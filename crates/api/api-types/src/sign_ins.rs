@@ -1,6 +1,6 @@
 //! The history of sign-ins.
 
-use crate::{common::UserRef, session::BeganBy};
+use crate::{common::UserRef, periods::UnknownSpan, session::BeganBy};
 use charter_events::Timestamp;
 use serde::{Deserialize, Serialize};
 use std::net::IpAddr;
@@ -23,6 +23,10 @@ pub struct SignInList {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub dropped: Option<u64>,
+    /// The times of these days whose sign-ins may be missing, because a restore or a loss of events has lost them. The
+    /// oldest time comes first.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub unknown: Vec<UnknownSpan>,
 }
 
 /// A sign-in, or a failed one.

@@ -1,6 +1,6 @@
 //! An old copy of the database was put back, and the operator has accepted the loss.
 
-use crate::support::{Home, PASSWORD, Server};
+use crate::support::{Home, PASSWORD, Server, UNENCRYPTED};
 use charter_test_services::Tool;
 use serde_json::{Value, json};
 use std::process::Command;
@@ -73,9 +73,8 @@ fn segments_continue_and_a_restore_follows_the_new_history() {
     site.stop();
 
     assert!(!doctor(&site).contains("no new events are backed up"), "{}", doctor(&site));
-    site.home
-        .run("system restore --backups data/backups --data restored --take-over --keep-credentials")
-        .done();
+    let restore = "system restore --backups data/backups --data restored --take-over --keep-credentials";
+    site.home.run_in(&[UNENCRYPTED], restore).done();
     let server = Server::start(&site.home.path("restored"));
     site.home.server = Some(server.url.clone());
     site.home.run_with(&["login", "ada", "--password-stdin"], PASSWORD).done();
@@ -98,7 +97,7 @@ fn old_copy_with_an_accepted_loss_does_not_take_the_backups_over() {
     std::fs::create_dir(site.home.path("copy")).unwrap();
     site.copy("copy.db", "copy/charter.db");
     let backups = site.home.path("data/backups");
-    let variables = [SEGMENTS[0], ("CHARTER_BACKUPS", backups.to_str().unwrap())];
+    let variables = [SEGMENTS[0], UNENCRYPTED, ("CHARTER_BACKUPS", backups.to_str().unwrap())];
     assert_eq!(Server::start_with(&site.home.path("copy"), &variables).stop("-TERM"), 0);
 
     let files = std::fs::read_dir(backups).unwrap().map(|entry| entry.unwrap().path());

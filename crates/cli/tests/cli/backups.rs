@@ -170,12 +170,13 @@ fn keys_file_is_not_replaced_by_store_without_keys() {
     assert_eq!(start_filled_server(&home.path("data"), &[]).stop("-TERM"), 0);
     home.run("system backup --offline --data data").done();
     let file = only_file(&home.path("data/backups"), "backup");
-    let keys = only_file(&home.path("data/backups"), "keys");
-    let before = std::fs::read(&keys).unwrap();
+    let before = std::fs::read(only_file(&home.path("data/backups"), "keys")).unwrap();
     home.run(&format!("system restore {} --data there", file.display())).done();
-    let refused = home.run("system backup --offline --data there --backups data/backups");
+    std::fs::rename(home.path("data/backups"), home.path("there/backups")).unwrap();
+    let keys = only_file(&home.path("there/backups"), "keys");
+    let refused = home.run("system backup --offline --data there");
     refused.fails(1, "the key file has keys of 2 users that this installation does not have");
     assert_eq!(std::fs::read(&keys).unwrap(), before);
     std::fs::rename(&keys, home.path("safe.keys")).unwrap();
-    home.run("system backup --offline --data there --backups data/backups").done();
+    home.run("system backup --offline --data there").done();
 }

@@ -14,13 +14,19 @@ pub(crate) fn migrated_database(home: &Home) -> Database {
     database
 }
 
+pub(crate) const NO_BACKUPS: (&str, &str) = ("CHARTER_BACKUPS", "none");
+
 /// Returns the URLs of the server's role and of the owner, as variables.
-pub(crate) fn database_variables(database: &Database) -> [(&str, &str); 2] {
-    [("CHARTER_DATABASE_URL", &database.server_url), ("CHARTER_MIGRATION_URL", &database.owner_url)]
+pub(crate) fn database_variables(database: &Database) -> [(&str, &str); 3] {
+    [
+        ("CHARTER_DATABASE_URL", &database.server_url),
+        ("CHARTER_MIGRATION_URL", &database.owner_url),
+        NO_BACKUPS,
+    ]
 }
 
-fn server_variables(database: &Database) -> [(&'static str, &str); 1] {
-    [("CHARTER_DATABASE_URL", &database.server_url)]
+fn server_variables(database: &Database) -> [(&'static str, &str); 2] {
+    [("CHARTER_DATABASE_URL", &database.server_url), NO_BACKUPS]
 }
 
 /// Waits until a server knows this many servers. It only updates their number when it renews its lease.

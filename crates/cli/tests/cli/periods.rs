@@ -384,7 +384,9 @@ fn backup_is_verified_against_a_checkpoint_without_a_restore() {
     let home = backed_up();
     let verified = home.run("system replay verify --file backup --checkpoint checkpoint").done();
     assert!(verified.stdout.contains("match the checkpoint"), "{verified:?}");
-    home.file("edited", &std::fs::read_to_string(home.path("backup")).unwrap().replace("Viewer", "Vieweq"));
+    let compressed = std::fs::File::open(home.path("backup")).unwrap();
+    let lines = std::io::read_to_string(flate2::read::GzDecoder::new(compressed)).unwrap();
+    home.file("edited", &lines.replace("Viewer", "Vieweq"));
     let refused = home.run("system replay verify --file edited -o json");
     assert_eq!(refused.fails(1, "the backup can't be used").json()["sound"], false);
 }

@@ -160,6 +160,9 @@ impl Home {
     }
 }
 
+/// The choice that backups outside the data folder need.
+pub(crate) const UNENCRYPTED: (&str, &str) = ("CHARTER_WRAPPING_KEY_FILE", "none");
+
 /// Runs a command to its end.
 pub(crate) fn finish(command: &mut Command, stdin: &str) -> RunResult {
     let mut child =
@@ -195,6 +198,8 @@ impl Server {
             .command()
             .args(["serve", "--listen", "127.0.0.1:0", "--log", "warn", "--data"])
             .arg(data)
+            // A scheduled backup would append an event at a moment that a test can't foresee.
+            .env("CHARTER_BACKUP_EVERY", "none")
             .envs(variables.iter().copied())
             .stdin(Stdio::null())
             .stdout(Stdio::piped())

@@ -379,7 +379,7 @@ fn data_folder_is_examined_and_recovered() {
     let server = Server::start(data.path());
     let ada = server.set_up();
     ada.run(&format!("system verify --data {folder}")).done();
-    let doctor = ada.run(&format!("system doctor --data {folder}")).done();
+    let doctor = ada.run(&format!("system doctor --data {folder} --backup-every none")).done();
     assert!(doctor.stdout.contains("verify") && !doctor.stdout.contains("WRONG"), "{}", doctor.stdout);
     let recover = ["system", "recover-admin", "--data", &folder, "--username", "eve", "--password-stdin"];
     ada.run_with(&recover, PASSWORD).fails(1, "stop the server");
@@ -409,6 +409,8 @@ fn generated_log_verifies_and_can_be_served() {
     assert!(ran.stdout.ends_with(" events in log\n"), "{}", ran.stdout);
     home.run("bench gen --size X --out log").fails(5, "`log` is not empty");
     home.run("system verify --data log").done();
-    home.run("system doctor --data log").done();
+    home.run("system doctor --data log").fails(1, "1 of 13 checks failed");
+    home.run("system backup --offline --data log").done();
+    home.run("system doctor --data log --backup-every none").done();
     drop(Server::start(&home.path("log")));
 }

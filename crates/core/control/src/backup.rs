@@ -15,7 +15,7 @@ use charter_commands::RecordBackup;
 use charter_engine::{
     CommandError, OperationError, OperationHandle, Request, RequestMeta, VersionNotReached,
 };
-use charter_events::{BackupTaken, UserId};
+use charter_events::{BackupTaken, UserId, Via};
 use charter_policy::Caller;
 use charter_store::{BoxError, Operation, StoreError, causes};
 use std::{sync::Arc, time::Duration};
@@ -26,7 +26,7 @@ const PROGRESS_INTERVAL: Duration = Duration::from_millis(250);
 #[derive(Debug, thiserror::Error)]
 pub enum BackupError {
     /// No folder for backups is configured (409).
-    #[error("this server has no backup folder: set one with `--backups` or `CHARTER_BACKUPS`")]
+    #[error("this server has no backup folder: set one with `--backups`, or let a restored copy take over")]
     NoFolder,
     /// A backup is running already, or the store supports no operations.
     #[error(transparent)]
@@ -134,7 +134,13 @@ impl ControlPlane {
         watch: Arc<BackupWatch>,
     ) -> Result<BackupResult, BackupFailed> {
         self.require_no_key_lost(backups).await?;
-        let backup = backups.take(self.store(), self.time(), Arc::clone(&watch)).await;
+        // The backup is to have the sign-ins and decisions that still wait in memory.
+        self.accounts().flush_sign_ins().await;
+        if let Err(error) = self.decision_log().flush().await {
+            tracing::warn!(error = %causes(&error), "the backup lacks the latest decisions");
+        }
+        let is_scheduled = meta.via == Via::System;
+        let backup = backups.take(self.store(), self.time(), is_scheduled, Arc::clone(&watch)).await;
         let backup = backup.map_err(|error| {
             if watch.is_cancelled() { BackupFailed::Stopped } else { BackupFailed::Taking(error) }
         })?;

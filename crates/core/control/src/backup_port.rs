@@ -75,6 +75,7 @@ pub trait Backups: Send + Sync {
         &self,
         store: Arc<dyn Store>,
         now: Timestamp,
+        is_scheduled: bool,
         watch: Arc<BackupWatch>,
     ) -> Result<CompletedBackup, BoxError>;
 

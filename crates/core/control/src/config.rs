@@ -1,12 +1,12 @@
 //! The configuration of a running control plane. Every bound has its unit in its name.
 
-use crate::{backup_port::Backups, keys::WrappingKeys};
+use crate::backup_port::Backups;
 use charter_accounts::AccountsConfig;
 use charter_decision_log::DecisionLogConfig;
 use charter_engine::EngineConfig;
 use charter_events::DisplayName;
 use charter_projector::ProjectorConfig;
-use charter_store::as_of::LostTime;
+use charter_store::{WrappingKeys, as_of::LostTime};
 use std::{sync::Arc, time::Duration};
 
 /// The configuration of a running control plane.

@@ -90,6 +90,13 @@ impl Coverage {
             has_open_gap |= end.is_none();
             gaps.push(Gap { from: trace.stored_until, until: end.unwrap_or(present.now), cause });
         }
+        for lost in
+            periods.lost.iter().map(|it| Gap { from: it.from, until: it.to, cause: GapCause::NotStored })
+        {
+            if !gaps.iter().any(|gap| gap.from <= lost.from && lost.until <= gap.until) {
+                gaps.push(lost);
+            }
+        }
         gaps.extend(times_without_server(&recorded, &gaps));
         gaps.retain(|gap| gap.until >= from);
         gaps.sort_by_key(|gap| std::cmp::Reverse((gap.until, gap.from)));
@@ -179,7 +186,7 @@ mod tests {
     fn coverage(all: &[Period], running: &[u128]) -> Coverage {
         let servers = running.iter().map(|server| (Uuid::from_u128(*server), at(50))).collect();
         let present = Present { now: at(NOW), servers, stale_seconds: 10 };
-        Coverage::of(&Periods { all: all.to_vec(), horizon: None }, &present, Timestamp::MIN)
+        Coverage::of(&Periods { all: all.to_vec(), ..Periods::default() }, &present, Timestamp::MIN)
     }
 
     fn gap(cause: GapCause, from: u32, until: u32) -> Gap {

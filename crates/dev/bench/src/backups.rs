@@ -8,7 +8,7 @@ use crate::{
 };
 use charter_events::{Event, EventMeta, Timestamp};
 use charter_policy::Policy;
-use charter_replay_tools::backup::{BackupFolder, Place, SegmentWriter};
+use charter_replay_tools::backup::{self, Encoding, Place, SegmentWriter};
 use charter_store::Store;
 use charter_store_sqlite::{Access, SqliteStore};
 use charter_testkit::workload::{Aging, RbacW};
@@ -87,15 +87,20 @@ pub(crate) fn run(report: &mut Report, world: &World<'_>) -> anyhow::Result<()> 
         let installations = Place::in_folder(&old.folder.path().join("segments")).list().await?;
         let segments: u64 =
             installations.iter().flat_map(|it| &it.segments).map(|segment| segment.bytes).sum();
-        let folder = BackupFolder::new(old.folder.path().join("whole"), None);
-        let whole = folder.take(old.store.as_ref(), Timestamp::MIN, &mut |_| true).await?.bytes;
+        let store = old.store.as_ref();
+        let whole =
+            backup::write(store, Timestamp::MIN, false, &Encoding::Plain, &mut std::io::sink(), &mut |_| {
+                true
+            })
+            .await?
+            .bytes;
         report.paragraph(&format!(
-            "All segments have {} bytes, and one whole backup has {}.",
+            "All segments have {} bytes, and an uncompressed backup has {}.",
             count(segments as f64),
             count(whole as f64)
         ));
         let share = Spread::of_ratios(&[segments as f64], &[whole as f64]);
-        report.at_most("the size of all segments", SIZE_RATIO_MAX, "a whole backup", share);
+        report.at_most("the size of all segments", SIZE_RATIO_MAX, "an uncompressed backup", share);
         Ok(())
     })
 }

@@ -7,7 +7,7 @@ use crate::{
 };
 use charter_events::{EventJson, Hash, Head, LogId};
 use charter_replay_tools::{backup, import, ndjson, verify_file::verify_file};
-use charter_store::chain;
+use charter_store::{WrappingKeys, chain};
 use flate2::{
     Compression,
     bufread::{GzDecoder, GzEncoder},
@@ -26,15 +26,15 @@ fn check(file: &[u8]) -> bool {
         assert_eq!(imported.as_ref().map(import::Checked::head), Some(verified.scanned.head));
     }
     let contents = backup::check(&mut &*file, &mut |_| true).ok();
-    if let Ok(verified) = backup::verify(&mut &*file, &mut |_| true) {
+    if let Ok(verified) = backup::verify(&mut &*file, &WrappingKeys::default(), &mut |_| true) {
         assert_eq!(contents, Some(verified.contents));
         assert_eq!(verified.policy.version(), verified.contents.head.offset);
     }
     if let Some(contents) = contents {
         assert_eq!(contents.digest, digest(file), "a part of the file is not covered");
     }
-    let has_keys = backup::read_keys(&mut &*file).is_ok();
-    let has_secrets = backup::read_secrets(&mut &*file).is_ok();
+    let has_keys = backup::read_keys(&mut &*file, &WrappingKeys::default()).is_ok();
+    let has_secrets = backup::read_secrets(&mut &*file, &WrappingKeys::default()).is_ok();
     let is_timeline = backup::Timeline::read(file).is_ok();
     let formats =
         [imported.is_some(), contents.is_some(), has_keys, has_secrets, is_timeline, is_segment(file)];

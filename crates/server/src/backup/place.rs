@@ -10,7 +10,7 @@ use charter_replay_tools::{
     Progress,
     backup::{BackupError, BackupFolder, Place, ProgressCallback},
 };
-use charter_store::{BoxError, RecordKind, Store};
+use charter_store::{BoxError, Store};
 use std::{fmt, fs, path::PathBuf, sync::Arc};
 use tokio::runtime::Handle;
 use tokio_util::sync::CancellationToken;
@@ -20,7 +20,6 @@ use tokio_util::sync::CancellationToken;
 pub struct BackupPlace {
     pub(super) place: Place,
     pub(super) target: Target,
-    pub(super) further_records: Vec<RecordKind>,
     /// Whether a backup leaves the key file alone, because the place still belongs to another history.
     pub(super) is_foreign: bool,
 }
@@ -75,6 +74,7 @@ impl BackupPlace {
         &self,
         store: &dyn Store,
         now: Timestamp,
+        is_scheduled: bool,
         progress: ProgressCallback<'_>,
     ) -> Result<CompletedBackup, BoxError> {
         let scratch;
@@ -85,8 +85,8 @@ impl BackupPlace {
                 scratch.path.clone()
             }
         };
-        let folder = BackupFolder::new(dir, None).with_records(self.further_records.clone());
-        let backup = folder.take_without_keys(store, now, progress).await?;
+        let folder = BackupFolder::new(dir, None).with_wrapping(self.place.wrapping().clone());
+        let backup = folder.take_without_keys(store, now, is_scheduled, progress).await?;
         let written = match self.is_foreign {
             true => Ok(0),
             false => self.place.replace_keys(store, now).await.map(|written| written.keys),
@@ -121,13 +121,14 @@ impl Backups for BackupPlace {
         &self,
         store: Arc<dyn Store>,
         now: Timestamp,
+        is_scheduled: bool,
         watch: Arc<BackupWatch>,
     ) -> Result<CompletedBackup, BoxError> {
         let place = self.clone();
         run_blocking(async move {
             let mut progress = BackupProgress::default();
             let mut report = |at| progress.report(at, &watch);
-            place.write_backup(store.as_ref(), now, &mut report).await
+            place.write_backup(store.as_ref(), now, is_scheduled, &mut report).await
         })
         .await
     }

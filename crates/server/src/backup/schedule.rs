@@ -6,15 +6,13 @@
 use super::{
     place::{BackupPlace, report_failure, run_blocking},
     replacement,
+    schedule_options::ScheduleArgs,
     segments::{Pace, Segments, takes_backups},
 };
-use crate::{
-    error::{Result, ServerError, error_chain},
-    input::parse_seconds,
-};
+use crate::{error::error_chain, store::StoreLocation};
 use charter_control::{BackupError, ControlPlane, OperationError, PeriodicWork, RequestMeta};
 use charter_events::{Offset, Timestamp, Via};
-use charter_replay_tools::backup::{Coverage, Examiner, KeptBackup, Place, check, outdated_backups};
+use charter_replay_tools::backup::{Coverage, Examiner, KeptBackup, Place, check};
 use charter_store::BoxError;
 use std::{io::BufReader, sync::Arc, time::Duration};
 use tokio::{
@@ -30,55 +28,20 @@ const RETRY_SECONDS_MAX: u32 = 15 * 60;
 /// Backups count as stopped once they are twice their interval and this time behind.
 const LATE_SECONDS_MAX: u32 = 60;
 
-#[derive(Debug, Clone, clap::Args)]
-pub(crate) struct ScheduleArgs {
-    /// Back up new events and changed secrets only this often, such as `30s`. With `--backup-every`, the default is
-    /// within seconds of a change
-    #[arg(long, env = "CHARTER_BACKUP_CHANGES_EVERY", value_name = "LENGTH", value_parser = parse_seconds)]
-    backup_changes_every: Option<u32>,
-    /// Take a backup whenever the last backup is this old, such as `1d` or `6h`, back up the changes in between, and
-    /// delete old backups
-    #[arg(long, env = "CHARTER_BACKUP_EVERY", value_name = "LENGTH", value_parser = parse_seconds)]
-    backup_every: Option<u32>,
-    /// For how many days `--backup-every` keeps backups: one a day for a week, and then one a week. The three newest
-    /// always stay
-    #[arg(long, env = "CHARTER_BACKUP_DAYS", value_name = "DAYS", default_value_t = 90)]
-    backup_days: u32,
-    /// Delete events from the stream once they are in the oldest kept backup. This needs `--backup-every`
-    #[arg(long, env = "CHARTER_NATS_TRIM")]
-    nats_trim: bool,
-}
-
 impl ScheduleArgs {
-    pub(crate) fn check(&self, place: Option<&BackupPlace>) -> Result<()> {
-        if self.backup_every.is_some() && place.is_none() {
-            return Err(
-                ServerError::usage("`--backup-every` needs a place for the backups").hint("set `--backups`")
-            );
-        }
-        if self.backup_changes_every.is_some() && place.is_none() {
-            return Err(ServerError::usage("`--backup-changes-every` needs a place for the backups")
-                .hint("set `--backups`"));
-        }
-        if self.nats_trim && self.backup_every.is_none() {
-            return Err(ServerError::usage("`--nats-trim` follows the scheduled backups")
-                .hint("set `--backup-every`"));
-        }
-        Ok(())
-    }
-
     /// Starts the backups that are configured. The metrics follow the place even without a schedule.
     pub(crate) async fn start(
         &self,
         control: &ControlPlane,
         place: Option<&BackupPlace>,
-        is_store_shared: bool,
+        location: &StoreLocation,
     ) -> RunningBackups {
         let place = place.map(BackupPlace::place);
         let replaced = replacement::watch(control, place.clone()).await;
-        let pace = self.backup_changes_every.map(Pace::every).or(self.backup_every.map(|_| Pace::SOON));
+        let pace = self.backup_changes_every.map(Pace::every).or(self.every_seconds().map(|_| Pace::SOON));
         let segments = place.clone().zip(pace);
-        let segments = segments.map(|(place, pace)| Segments::new(control, place, pace, is_store_shared));
+        let segments =
+            segments.map(|(place, pace)| Segments::new(control, place, pace, location.is_shared()));
         if let Some(segments) = segments.clone() {
             control.spawn(segments.repeat_until(control.stop_signal().clone()));
         }
@@ -87,7 +50,7 @@ impl ScheduleArgs {
             args: self.clone(),
             control: control.clone(),
             place,
-            is_store_shared,
+            location: location.clone(),
             started_at: control.now(),
             segments: segments.clone(),
             examiner: Arc::default(),
@@ -125,7 +88,7 @@ struct Schedule {
     args: ScheduleArgs,
     control: ControlPlane,
     place: Option<Place>,
-    is_store_shared: bool,
+    location: StoreLocation,
     started_at: Timestamp,
     segments: Option<Segments>,
     examiner: Arc<Mutex<Examiner>>,
@@ -147,7 +110,7 @@ impl PeriodicWork for Schedule {
         let recorded_backup = self.control.policy().last_backup_at();
         if Instant::now() >= self.next_read || self.read_after != recorded_backup {
             self.read_after = recorded_backup;
-            let intervals = [self.args.backup_every, self.args.backup_changes_every];
+            let intervals = [self.args.every_seconds(), self.args.backup_changes_every];
             self.next_read = in_seconds(intervals.into_iter().flatten().fold(READ_SECONDS_MAX, u32::min));
             let read = self.read_and_mend(&place).await;
             self.record_metrics();
@@ -160,10 +123,10 @@ impl PeriodicWork for Schedule {
                 }
             }
         }
-        if let Some(every_seconds) = self.args.backup_every
+        if let Some(every_seconds) = self.args.every_seconds()
             && self.is_due(every_seconds)
             && self.control.accepts_commands()
-            && takes_backups(&self.control, self.is_store_shared).await
+            && takes_backups(&self.control, self.location.is_shared()).await
         {
             self.next_attempt = in_seconds(every_seconds.min(RETRY_SECONDS_MAX));
             self.start_backup().await;
@@ -183,7 +146,7 @@ impl Schedule {
             || restorable.bad_files.iter().any(|file| KeptBackup::named(&file.name, None).is_none());
         if !has_work
             || !self.control.accepts_commands()
-            || !takes_backups(&self.control, self.is_store_shared).await
+            || !takes_backups(&self.control, self.location.is_shared()).await
         {
             return Ok(backups);
         }
@@ -203,9 +166,12 @@ impl Schedule {
             let allowed = every_seconds.saturating_mul(2).saturating_add(LATE_SECONDS_MAX);
             last.unwrap_or(self.started_at).plus_seconds(allowed) < self.control.now()
         };
-        coverage.fault().is_some()
+        coverage.has_fault()
             || is_late(coverage.restorable_until(), u32::try_from(pause).unwrap_or(u32::MAX))
-            || self.args.backup_every.is_some_and(|seconds| is_late(coverage.last_whole_backup_at(), seconds))
+            || self
+                .args
+                .every_seconds()
+                .is_some_and(|seconds| is_late(coverage.last_whole_backup_at(), seconds))
     }
 
     /// Reads the place, and returns the whole backups of this history. A backup of a history that a restore has
@@ -275,10 +241,12 @@ impl Schedule {
 
     async fn tidy(&mut self, place: &Place, backups: &[KeptBackup]) {
         // A damaged log may need its oldest backup.
-        if self.args.backup_every.is_none() || !self.control.accepts_commands() {
+        if self.args.every_seconds().is_none() || !self.control.accepts_commands() {
             return;
         }
-        let outdated = outdated_backups(backups, self.args.backup_days);
+        let database_bytes = self.location.bytes(self.control.store().as_ref()).await;
+        let segment_bytes = self.coverage.as_ref().map_or(0, |coverage| coverage.segment_bytes);
+        let outdated = self.args.retention(database_bytes, segment_bytes).outdated(backups);
         let mut oldest_kept = None;
         for backup in backups {
             if !outdated.contains(&backup) || !delete(place.clone(), backup.clone()).await {

@@ -5,7 +5,7 @@ use super::{
     PlaceArgs,
     place::{BackupPlace, BackupProgress},
 };
-use crate::store::StoreLocation;
+use crate::{store::StoreLocation, wrapping::WrappingArgs};
 use charter_control::{BackupWatch, Config, ControlPlane, RecoveryTarget, RequestMeta};
 use charter_events::{Offset, Profile, Timestamp, Via};
 use charter_replay_tools::{
@@ -13,7 +13,7 @@ use charter_replay_tools::{
     backup::{BackupFolder, read_keys, verify},
     roll_forward::{Goal, Kept, Sources},
 };
-use charter_store::{LogStore, MemoryStore};
+use charter_store::{LogStore, MemoryStore, WrappingKeys};
 use std::{
     fs,
     io::Cursor,
@@ -22,9 +22,11 @@ use std::{
     time::Duration,
 };
 
+pub(super) const NO_KEY: WrappingArgs = WrappingArgs { wrapping_key_file: None };
+
 fn place_in(dir: &Path) -> BackupPlace {
     let args = PlaceArgs { backup_keys: Some(dir.join("users.keys")), ..args(dir.to_str()) };
-    args.required_place(&StoreLocation::Folder(dir.to_owned())).unwrap()
+    args.required_place(&StoreLocation::Folder(dir.to_owned()), &NO_KEY).unwrap()
 }
 
 /// Starts a control plane that uses this file of keys. Housekeeping only runs when a test calls it.
@@ -39,7 +41,7 @@ async fn server(store: &MemoryStore, dir: &Path) -> ControlPlane {
     ControlPlane::start(Arc::new(store.clone()), config).await.unwrap().control
 }
 
-async fn administrator(control: &ControlPlane, name: &str) {
+pub(super) async fn administrator(control: &ControlPlane, name: &str) {
     let profile = Profile {
         username: name.parse().unwrap(),
         display_name: None,
@@ -66,7 +68,7 @@ async fn installation(dir: &Path) -> (MemoryStore, Vec<u8>) {
         .unwrap();
     control.shutdown().await;
     let keys = fs::read(dir.join("users.keys")).unwrap();
-    assert_eq!(read_keys(&mut keys.as_slice()).unwrap().keys.len(), 1);
+    assert_eq!(read_keys(&mut keys.as_slice(), &WrappingKeys::default()).unwrap().keys.len(), 1);
     (store, keys)
 }
 
@@ -112,7 +114,7 @@ async fn keys_file_is_not_replaced_by_restore_without_keys() {
     let (_, keys) = installation(dir.path()).await;
     let file = backup_in(dir.path());
     let copy = MemoryStore::default();
-    let verified = verify(&mut file.as_slice(), &mut |_| true).unwrap();
+    let verified = verify(&mut file.as_slice(), &WrappingKeys::default(), &mut |_| true).unwrap();
     let now = Timestamp::from_micros(2_000_000_000_000_000).unwrap();
     let mut file = Cursor::new(file);
     let recovery =
@@ -134,11 +136,11 @@ async fn keys_file_is_updated_after_restart() {
     control.housekeeping(true).await;
     control.shutdown().await;
     let keys = fs::read(dir.path().join("users.keys")).unwrap();
-    assert_eq!(read_keys(&mut keys.as_slice()).unwrap().keys.len(), 2);
+    assert_eq!(read_keys(&mut keys.as_slice(), &WrappingKeys::default()).unwrap().keys.len(), 2);
 }
 
-fn args(backups: Option<&str>) -> PlaceArgs {
-    PlaceArgs { backups: backups.map(PathBuf::from), backup_keys: None, backup_include: Vec::new() }
+pub(super) fn args(backups: Option<&str>) -> PlaceArgs {
+    PlaceArgs { backups: backups.map(PathBuf::from), backup_keys: None }
 }
 
 #[test]
@@ -146,15 +148,39 @@ fn backup_folder_has_default_for_data_folder_only() {
     let folder = StoreLocation::Folder("data".into());
     let url = "postgres://ann@db.example/charter".parse().unwrap();
     let database = StoreLocation::Database { url: Box::new(url), data: "data".into() };
-    let dir =
-        |given, location: &StoreLocation| args(given).place(location).unwrap().map(|place| place.to_string());
+    let dir = |given, location: &StoreLocation| {
+        args(given).place(location, &NO_KEY).unwrap().map(|place| place.to_string())
+    };
     assert_eq!(dir(None, &folder), Some("data/backups".into()));
     assert_eq!(dir(Some(""), &folder), Some("data/backups".into()));
     assert_eq!(dir(Some("there"), &folder), Some("there".into()));
     assert_eq!(dir(Some("none"), &folder), None);
     assert_eq!(dir(None, &database), None);
     assert_eq!(dir(Some("there"), &database), Some("there".into()));
-    assert!(args(None).required_place(&database).is_err());
+    assert!(args(None).required_place(&database, &NO_KEY).is_err());
+}
+
+#[test]
+fn only_a_database_and_a_place_outside_the_data_folder_need_a_choice() {
+    let folder = StoreLocation::Folder("/data".into());
+    let url = "postgres://ann@db.example/charter".parse().unwrap();
+    let database = StoreLocation::Database { url: Box::new(url), data: "/data".into() };
+    let refusal = WrappingArgs { wrapping_key_file: Some("none".into()) };
+    for (given, location, missing) in [
+        (None, &folder, None),
+        (None, &database, Some("backups")),
+        (Some("none"), &database, None),
+        (Some("/data/there"), &database, None),
+        (Some("/data/../there"), &folder, Some("wrapping_key_file")),
+        (Some("/data2"), &folder, Some("wrapping_key_file")),
+        (Some("s3://there"), &database, Some("wrapping_key_file")),
+    ] {
+        let key_of = |wrapping| args(given).missing_choice(location, wrapping).map(|(key, _)| key);
+        assert_eq!(key_of(&NO_KEY), missing, "{given:?}");
+        assert_eq!(key_of(&refusal), missing.filter(|key| *key == "backups"), "{given:?}");
+    }
+    let keys_elsewhere = PlaceArgs { backup_keys: Some("/keys".into()), ..args(None) };
+    assert!(keys_elsewhere.missing_choice(&folder, &NO_KEY).is_some());
 }
 
 #[test]

@@ -3,11 +3,9 @@
 use crate::store::StoreLocation;
 use charter_control::{ControlPlane, PeriodicWork};
 use charter_events::{KeyPurpose, Offset, Timestamp};
-use charter_store::causes;
-use std::{io, path::Path, time::Duration};
+use std::time::Duration;
 
 const TOKEN_WARNING_SECONDS: u32 = 14 * 86_400;
-const SQLITE_FILES: [&str; 4] = ["charter.db", "charter.db-wal", "tables.db", "tables.db-wal"];
 
 pub(crate) struct UpkeepGauges {
     pub(crate) control: ControlPlane,
@@ -20,7 +18,8 @@ impl PeriodicWork for UpkeepGauges {
     async fn round(&mut self) {
         metrics::gauge!("charter_tokens_ending").set(self.tokens_ending() as f64);
         metrics::gauge!("charter_tokens_of_inactive_issuers").set(self.tokens_of_inactive_issuers() as f64);
-        let store_bytes = self.store_bytes().await.map_or(f64::NAN, |bytes| bytes as f64);
+        let store_bytes =
+            self.location.bytes(self.control.store().as_ref()).await.map_or(f64::NAN, |bytes| bytes as f64);
         metrics::gauge!("charter_store_bytes").set(store_bytes);
 
         let installed_at = self.installed_at().await;
@@ -54,32 +53,8 @@ impl UpkeepGauges {
             .count()
     }
 
-    async fn store_bytes(&self) -> Option<u64> {
-        let measured = match &self.location {
-            StoreLocation::Folder(folder) => {
-                sqlite_bytes(folder).await.map(Some).map_err(|error| causes(&error))
-            }
-            StoreLocation::Database { .. } => {
-                self.control.store().database_bytes().await.map_err(|error| causes(&error))
-            }
-        };
-        measured.inspect_err(|error| tracing::warn!(error, "the size of the store can't be measured")).ok()?
-    }
-
     /// The first keys are as old as the first event. An outage of the store is reported elsewhere.
     async fn installed_at(&self) -> Option<Timestamp> {
         Some(self.control.store().read(Offset::ZERO, 1).await.ok()?.first()?.recorded_at)
     }
-}
-
-async fn sqlite_bytes(folder: &Path) -> io::Result<u64> {
-    let mut bytes = 0;
-    for name in SQLITE_FILES {
-        match tokio::fs::metadata(folder.join(name)).await {
-            Ok(file) => bytes += file.len(),
-            Err(error) if error.kind() == io::ErrorKind::NotFound => {}
-            Err(error) => return Err(error),
-        }
-    }
-    Ok(bytes)
 }

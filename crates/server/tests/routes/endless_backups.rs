@@ -14,6 +14,7 @@ impl Backups for EndlessBackups {
         &self,
         _: Arc<dyn Store>,
         _: Timestamp,
+        _: bool,
         watch: Arc<BackupWatch>,
     ) -> Result<CompletedBackup, BoxError> {
         while watch.report(0, 1) {

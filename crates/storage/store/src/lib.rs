@@ -18,6 +18,7 @@ pub mod lost_times;
 pub mod memory;
 mod prefetch;
 mod records;
+pub mod restored;
 mod secret_export;
 mod secrets;
 mod servers;
@@ -30,6 +31,7 @@ pub mod table_checks;
 mod tables;
 pub mod tables_sql;
 pub mod verify;
+mod wrapping;
 
 pub use as_of::AsOf;
 pub use backoff::Backoff;
@@ -66,6 +68,7 @@ pub use tables::{
     Checkpoint, Filter, Generation, GenerationRef, OPERATIONS_KEPT, Operation, OperationState, Query,
     RowPage, TABLE_CHANGES_MAX, TABLE_ROWS_MAX, TABLE_TEXT_BYTES_MAX, TableFault, TableStore,
 };
+pub use wrapping::{InvalidWrappingKeys, WrappingKeys};
 
 /// A complete store as one object, for `Arc<dyn Store>`.
 pub trait Store: LogStore + SecretStore + SnapshotStore + ServerStore + SecretExport + TableStore {}

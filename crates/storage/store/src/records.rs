@@ -37,11 +37,15 @@ pub enum RecordKind {
     InactiveIssuer,
     /// A user or a membership that the source of an import has listed.
     ImportListing,
+    /// The time whose sign-ins and decisions a restore has lost.
+    LostRecords,
+    /// The mark of a restored store that has not replaced its installation.
+    CopyMark,
 }
 
 impl RecordKind {
     /// All kinds.
-    pub const ALL: [Self; 14] = [
+    pub const ALL: [Self; 16] = [
         Self::Factor,
         Self::Challenge,
         Self::Spent,
@@ -56,6 +60,8 @@ impl RecordKind {
         Self::KnownErasure,
         Self::InactiveIssuer,
         Self::ImportListing,
+        Self::LostRecords,
+        Self::CopyMark,
     ];
 
     /// The text that stores save.
@@ -75,6 +81,8 @@ impl RecordKind {
             Self::KnownErasure => "known_erasure",
             Self::InactiveIssuer => "inactive_issuer",
             Self::ImportListing => "import_listing",
+            Self::LostRecords => "lost_records",
+            Self::CopyMark => "copy_mark",
         }
     }
 

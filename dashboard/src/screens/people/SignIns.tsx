@@ -6,7 +6,7 @@ import type { Schema } from "../../api/types";
 import { PagedTable } from "../../components/layout";
 import { UserLink } from "../../components/names";
 import { current, Note } from "../../components/states";
-import { exactTime } from "../../i18n/format";
+import { datedTime, exactTime } from "../../i18n/format";
 import { t } from "../../i18n/texts";
 import { METHODS } from "./Sessions";
 
@@ -49,6 +49,11 @@ export function SignIns({ of }: { of: "me" | { user?: string; outcome?: SignIn["
           {t("{count} attempt was not recorded.|{count} attempts were not recorded.", { count: page.dropped })}
         </Note>
       )}
+      {page?.unknown?.map(({ from, to }) => (
+        <Note icon="warn" key={`${from} ${to}`}>
+          {t("Sign-ins from {from} to {to} may have been lost.", { from: datedTime(from), to: datedTime(to) })}
+        </Note>
+      ))}
       <PagedTable
         label={t("Sign-ins")}
         query={query}

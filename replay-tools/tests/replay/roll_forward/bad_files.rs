@@ -1,21 +1,36 @@
-//! Random files of a place are damaged, removed or archived. The verdict of a restore must be true, and the answer that
-//! the doctor gives beforehand must agree with that verdict.
+//! Random files of a place are damaged, removed, archived or replaced by older copies, after the server has stopped.
+//! The verdict of a restore must be true, and the doctor must give the same verdict beforehand.
 
 use super::{random_histories::Run, site::Survivors};
+use charter_events::Offset;
 use charter_replay_tools::{
-    backup::Examiner,
-    roll_forward::{Choices, Goal, Kept, Missing},
+    backup::{Secrets, UserKeys},
+    roll_forward::{Choices, Goal, Kept, Missing, rehearse},
 };
-use charter_store::as_of::event_at;
-use std::{collections::BTreeSet, fs, path::Path};
+use charter_store::{MemoryStore, as_of::event_at};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    fs,
+    path::{Path, PathBuf},
+};
+
+const ENDINGS: [&str; 9] =
+    [".segment", ".segment", ".backup", ".backup", ".keys", ".keys", ".secrets", ".secrets", ".timeline"];
+
+/// The content that the files of a place had at an earlier time.
+type OlderCopies = BTreeMap<PathBuf, Vec<u8>>;
 
 fn name_of(file: &Path) -> String {
     file.file_name().unwrap().to_str().unwrap().to_owned()
 }
 
-/// Returns whether the file was removed.
-fn spoil(run: &mut Run, file: &Path) -> bool {
+/// Returns whether the file can leave no trace of what it had, because it was removed or is an older copy now.
+fn spoil(run: &mut Run, file: &Path, older: &OlderCopies) -> bool {
     let mut bytes = fs::read(file).unwrap();
+    if let Some(older) = older.get(file).filter(|older| **older != bytes && run.rng.percent(60)) {
+        fs::write(file, older).unwrap();
+        return true;
+    }
     let at = run.rng.between(10, bytes.len() - 2);
     match run.rng.below(4) {
         0 => fs::remove_file(file).unwrap(),
@@ -29,64 +44,87 @@ fn spoil(run: &mut Run, file: &Path) -> bool {
     !file.exists()
 }
 
-async fn installation_with_backups(seed: u64) -> Run {
-    let mut run = Run::new(seed).await;
-    run.work(30).await;
+async fn stopped_installation(seed: u64) -> (Run, OlderCopies) {
+    let mut run = Run::start(seed, true).await;
+    run.work(10).await;
+    let older = run.site.files("").into_iter().map(|file| (file.clone(), fs::read(file).unwrap())).collect();
+    run.work(20).await;
     if run.rng.percent(30) {
         run.lose_and_restore(seed).await;
     }
     run.work(40).await;
     run.back_up(!run.has_segments).await;
-    run
+    // The server is killed between the key file and the segment of its last events.
+    if run.rng.percent(15) {
+        run.work_without_backups(3).await;
+        let now = run.site.now();
+        run.site.place().replace_keys(&run.site.store, now).await.unwrap();
+    }
+    (run, older)
+}
+
+/// Names the secrets of a store that its log still counts as valid.
+async fn valid_secrets(run: &Run, store: &MemoryStore) -> BTreeSet<String> {
+    let policy = &run.site.policy;
+    let now = policy.recorded_at();
+    let Secrets { passwords, tokens, .. } = Secrets::of_store(store, 1, now).await.unwrap();
+    let keys = UserKeys::of_store(store, now).await.unwrap().keys;
+    let mut names = BTreeSet::new();
+    for user in policy.users().filter(|user| user.profile.is_some() && keys.contains_key(&user.id)) {
+        names.insert(format!("the key of {}", user.id));
+        names.extend(
+            passwords.get(&user.id).filter(|_| user.has_password).map(|hash| hash.expose().to_owned()),
+        );
+        let valid = policy.tokens_of(user.id).filter(|token| token.expires_at.is_none_or(|end| end > now));
+        let stored = valid.filter(|token| tokens.iter().any(|(_, row)| row.id == token.id.as_uuid()));
+        names.extend(stored.map(|token| format!("the token {}", token.id)));
+    }
+    names
 }
 
 /// Returns what happened, so that the caller can check that each outcome occurs.
 async fn restore_from_bad_files(seed: u64) -> &'static str {
-    let mut run = installation_with_backups(seed).await;
-    let lost = run.site.log().await;
+    let (mut run, older) = stopped_installation(seed).await;
     let mut spoiled = BTreeSet::new();
-    let mut has_removed_any = false;
+    let mut may_lack_trace = false;
     for _ in 0..run.rng.between(1, 3) {
-        let ending =
-            *run.rng.pick(&[".segment", ".segment", ".backup", ".backup", ".keys", ".secrets", ".timeline"]);
+        let ending = *run.rng.pick(&ENDINGS);
         let files = run.site.files(ending);
         if let Some(file) =
             (!files.is_empty()).then(|| run.rng.pick(&files)).filter(|it| spoiled.insert(name_of(it)))
         {
-            has_removed_any |= spoil(&mut run, file);
+            may_lack_trace |= spoil(&mut run, file, &older);
         }
     }
     let context = format!("seed {seed}, with {spoiled:?}");
-    let log_id = run.site.head().await.log_id;
+    let lost_head = run.site.head().await;
     let now = run.site.now();
-    let answer = Examiner::default().examine(&run.site.place(), log_id, now).await.unwrap();
+    let of_doctor = rehearse(&run.site.place(), lost_head.log_id, now).await.ok().flatten();
+    let of_doctor = of_doctor.map(|it| (it.head.offset, it.missing_with_credentials(now).unwrap()));
 
-    let Ok(recovered) = run.site.recover(&Survivors::default(), &Goal::default()).await else {
-        assert!(!answer.faults().is_empty() || answer.last.get() == 0, "{context}: {answer:?}");
+    let Ok(mut recovered) = run.site.recover(&Survivors::default(), &Goal::default()).await else {
+        assert_eq!(of_doctor, None, "{context}");
         return "refused";
     };
 
     let recovery = &recovered.recovery;
-    let secrets = recovery.choose_secrets(Kept::Nothing).unwrap();
+    let secrets = recovery.choose_secrets(Kept::Credentials).unwrap();
     let judgements = recovery.judge(&recovery.policy, now).unwrap();
-    let mut missing = recovery.missing(&secrets, &judgements, Choices::default());
-    // The random histories create users and factors without their secrets.
-    missing.retain(|missing| !matches!(missing, Missing::Secrets(_)));
-    let is_whole = recovery.head.offset.get() == lost.len() as u64;
-    let has_bad_backup = answer.bad_files.iter().any(|file| file.name.ends_with(".backup"));
-    if is_whole && has_bad_backup && answer.last < recovery.head.offset {
-        // Only a restore reads the beginning of a damaged backup, which may have the events of a damaged segment.
-        return if missing.is_empty() { "complete" } else { "incomplete" };
+    let missing = recovery.missing(&secrets, &judgements, Choices::default());
+    let last: Offset = recovery.head.offset;
+    assert_eq!(of_doctor, Some((last, missing.clone())), "{context}");
+    match missing.as_slice() {
+        [] => {}
+        [Missing::Secrets(_)] => return "lacks only secrets",
+        _ => return "incomplete",
     }
-    assert_eq!(missing.is_empty(), answer.is_complete(), "{context}: {missing:?} and {answer:?}");
-    if !missing.is_empty() {
-        return "incomplete";
+    assert_eq!(event_at(&run.site.store, last).await.unwrap().hash, recovery.head.hash, "{context}");
+    if last < lost_head.offset {
+        assert!(may_lack_trace, "{context}");
+        return "complete";
     }
-    assert_eq!(recovery.head.offset, answer.last, "{context}");
-    // Only a removed file can leave no trace of its events.
-    assert!(is_whole || has_removed_any, "{context}");
-    let last = event_at(&run.site.store, recovery.head.offset).await.unwrap();
-    assert_eq!(last.hash, recovery.head.hash, "{context}");
+    let restored = run.site.copy(&mut recovered, &secrets).await;
+    assert_eq!(valid_secrets(&run, &restored).await, valid_secrets(&run, &run.site.store).await, "{context}");
     "complete"
 }
 
@@ -100,7 +138,7 @@ async fn outcomes(seeds: std::ops::Range<u64>) -> BTreeSet<&'static str> {
 
 #[tokio::test]
 async fn verdict_is_true_and_the_doctor_knows_it_beforehand() {
-    assert_eq!(outcomes(0..40).await.len(), 3);
+    assert_eq!(outcomes(0..40).await.len(), 4);
 }
 
 #[tokio::test]

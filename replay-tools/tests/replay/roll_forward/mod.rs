@@ -2,7 +2,10 @@
 
 mod archive;
 mod bad_files;
+mod encryption;
+mod history_secrets;
 mod random_histories;
+mod repetition;
 mod secrets;
 mod segments;
 mod site;

@@ -1,5 +1,6 @@
 //! Random histories are backed up at random points, lost and restored. The result is compared with the lost log.
 
+use super::history_secrets::{random_credential, secrets_of, with_revoked_tokens};
 use super::site::{SIGNING_KEY, Site, Survivors, signed};
 use crate::left_out::Decisions;
 use charter_events::{Event, StoredEvent};
@@ -28,18 +29,34 @@ pub(super) struct Run {
     steps: Vec<Step>,
     versions: Vec<Version>,
     pub(super) has_segments: bool,
+    /// Whether users get keys, passwords and tokens.
+    has_secrets: bool,
     /// How many events the place has.
     backed_up: usize,
 }
 
 impl Run {
-    pub(super) async fn new(seed: u64) -> Self {
+    async fn new(seed: u64) -> Self {
+        Self::start(seed, false).await
+    }
+
+    pub(super) async fn start(seed: u64, has_secrets: bool) -> Self {
         let history = History::long(seed, STEPS);
         let mut rng = Rng::new(seed);
         let has_segments = rng.percent(70);
-        let site = Site::new(history.steps[0].at).await;
-        let mut run =
-            Self { site, rng, steps: history.steps, versions: Vec::new(), has_segments, backed_up: 0 };
+        let mut site = Site::new(history.steps[0].at).await;
+        if seed.is_multiple_of(2) {
+            site.use_wrapping_key("a");
+        }
+        let mut run = Self {
+            site,
+            rng,
+            steps: history.steps,
+            versions: Vec::new(),
+            has_segments,
+            has_secrets,
+            backed_up: 0,
+        };
         run.step().await;
         run.back_up(!has_segments).await;
         run
@@ -61,8 +78,17 @@ impl Run {
     async fn step(&mut self) {
         let done = self.done();
         self.site.wait_until(self.steps[done].at);
-        self.site.command(&self.steps[done].events, Vec::new()).await;
+        let events = &with_revoked_tokens(&self.steps[done].events, &self.site.policy);
+        let secrets = if self.has_secrets { secrets_of(events, &self.site.policy) } else { Vec::new() };
+        self.site.command(events, secrets).await;
         self.note_version(done + 1);
+        if self.has_secrets
+            && let Some(event) = random_credential(&self.site.policy, &mut self.rng)
+        {
+            let events = [event];
+            self.site.command(&events, secrets_of(&events, &self.site.policy)).await;
+            self.note_version(done + 1);
+        }
     }
 
     pub(super) async fn back_up(&mut self, is_whole: bool) {
@@ -82,6 +108,12 @@ impl Run {
             } else if self.has_segments && self.rng.percent(20) {
                 self.back_up(false).await;
             }
+        }
+    }
+
+    pub(super) async fn work_without_backups(&mut self, steps: usize) {
+        for _ in 0..steps {
+            self.step().await;
         }
     }
 
@@ -131,7 +163,9 @@ impl Run {
 
         let mut recovered =
             self.site.recover(&survivors, &goal).await.unwrap_or_else(|error| panic!("seed {seed}: {error}"));
-        self.site.take_over(&mut recovered, Kept::Nothing).await;
+        self.site
+            .take_over(&mut recovered, if self.has_secrets { Kept::Credentials } else { Kept::Nothing })
+            .await;
 
         let restored = self.site.log().await;
         assert_eq!(restored.len(), events + 1, "seed {seed}: {goal:?}");

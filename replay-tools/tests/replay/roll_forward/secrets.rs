@@ -22,7 +22,7 @@ fn token(number: u8) -> TokenId {
 }
 
 impl Site {
-    async fn events_of(&mut self, history: History) {
+    pub(super) async fn events_of(&mut self, history: History) {
         for (_, event) in history.into_events() {
             self.command(&[event], Vec::new()).await;
         }
@@ -55,7 +55,7 @@ impl Site {
         .await;
     }
 
-    async fn passwords(&self) -> Vec<String> {
+    pub(super) async fn passwords(&self) -> Vec<String> {
         let mut hashes = Vec::new();
         for name in USERS {
             hashes.extend(
@@ -91,7 +91,7 @@ impl Site {
 }
 
 /// Three users with passwords, and three tokens whose secrets are their numbers.
-async fn backed_up_site() -> Site {
+pub(super) async fn backed_up_site() -> Site {
     let mut site = Site::new(sample_time(0)).await;
     site.events_of(
         History::new().keys(&[READ], &["folder"]).keys(&["core.agent.revoke"], &[]).folder("vault", None),

@@ -3,7 +3,7 @@
 use super::site::{Site, Survivors};
 use charter_events::Offset;
 use charter_replay_tools::{
-    backup::{BackupError, BadFiles, Examiner, SegmentWriter, outdated_backups, read_segment},
+    backup::{BackupError, BadFiles, Examiner, Retention, SegmentWriter, read_segment},
     roll_forward::{Goal, Kept, choose_backup},
 };
 use charter_store::{AsOf, SecretStore, SecretWrite, UserKey};
@@ -135,5 +135,6 @@ async fn times_of_copied_files_change_neither_the_choice_nor_the_retention() {
     let start =
         choose_backup(&place, &after, &Goal::default(), &mut BadFiles::default(), &mut |_| true).await;
     assert_eq!(start.unwrap().unwrap().verified.contents.head, site.head().await);
-    assert_eq!(outdated_backups(&after.backups, 90), outdated_backups(&before.backups, 90));
+    let retention = Retention { days: 90, keeps_others: false, bytes_max: None };
+    assert_eq!(retention.outdated(&after.backups), retention.outdated(&before.backups));
 }

@@ -5,15 +5,16 @@ use crate::backup::events;
 use charter_events::{Event, Head, StoredEvent, Timestamp};
 use charter_policy::Policy;
 use charter_replay_tools::{
-    backup::{BackupError, BackupFolder, BadFiles, Place, SegmentWriter, verify},
+    backup::{BackupError, BackupFolder, BadFiles, Place, SegmentWriter},
     roll_forward::{
-        ChosenSecrets, Goal, Kept, Recovery, RecoveryError, Sources, Witness, choose_backup, record_timeline,
+        ChosenSecrets, Goal, Kept, Recovery, RecoveryError, Sources, Start, Witness, choose_backup,
+        record_timeline, start_of_segments,
     },
 };
-use charter_store::{Batch, Chain, Key32, LogStore, MemoryStore, SecretStore, SecretWrite};
+use charter_store::{Batch, Chain, Key32, LogStore, MemoryStore, SecretStore, SecretWrite, WrappingKeys};
 use charter_store_conformance::meta;
 use charter_transparency::{SignedHead, Signer, origin};
-use std::{fs::File, io::BufReader, path::PathBuf};
+use std::{fs::File, path::PathBuf};
 use tempfile::TempDir;
 use uuid::Uuid;
 
@@ -26,6 +27,7 @@ pub(super) struct Site {
     pub(super) writer: SegmentWriter,
     /// The names of the files that are listed, but can't be read.
     pub(super) archived: Vec<String>,
+    pub(super) wrapping: WrappingKeys,
     now: Timestamp,
 }
 
@@ -54,16 +56,25 @@ impl Site {
         let store = MemoryStore::default();
         store.write_secrets(&[SecretWrite::PutSigningKey { key: Key32::new(SIGNING_KEY) }]).await.unwrap();
         let writer = SegmentWriter::new(Place::in_folder(folder.path()));
-        Self { folder, store, policy: Policy::new(), writer, archived: Vec::new(), now }
+        Self {
+            folder,
+            store,
+            policy: Policy::new(),
+            writer,
+            archived: Vec::new(),
+            wrapping: WrappingKeys::default(),
+            now,
+        }
     }
 
     pub(super) fn place(&self) -> Place {
-        let folder = Place::in_folder(self.folder.path());
-        if self.archived.is_empty() {
-            folder
-        } else {
-            with_archive(self.folder.path(), self.archived.clone())
-        }
+        with_archive(self.folder.path(), self.archived.clone()).with_wrapping(self.wrapping.clone())
+    }
+
+    /// Restarts the server with a wrapping key that consists of this digit.
+    pub(super) fn use_wrapping_key(&mut self, digit: &str) {
+        self.wrapping = digit.repeat(64).parse().unwrap();
+        self.writer = SegmentWriter::new(self.place());
     }
 
     /// Returns the paths of the files with this ending, in the order of their names.
@@ -108,6 +119,7 @@ impl Site {
     pub(super) async fn whole_backup(&mut self) {
         let now = self.now();
         BackupFolder::new(self.folder.path().to_owned(), None)
+            .with_wrapping(self.wrapping.clone())
             .take(&self.store, now, &mut |_| true)
             .await
             .unwrap();
@@ -126,22 +138,15 @@ impl Site {
         let place = self.place();
         let installation =
             place.list().await?.pop().ok_or_else(|| BackupError::Missing("a backup".to_owned()))?;
-        let log_id = installation.log_id;
         let mut bad = BadFiles::default();
-        let (mut file, verified) = match choose_backup(&place, &installation, goal, &mut bad, &mut |_| true)
-            .await?
-        {
-            Some(start) => (start.file, start.verified),
-            None => {
-                let secrets =
-                    place.secrets(log_id).await?.ok_or_else(|| BackupError::Missing("secrets".to_owned()))?;
-                let file = place.first_backup(&installation, &secrets).await?;
-                let verified = verify(&mut BufReader::new(&file), &mut |_| true)?;
-                (file, verified)
-            }
+        let start = match choose_backup(&place, &installation, goal, &mut bad, &mut |_| true).await? {
+            Some(start) => Some(start),
+            None => start_of_segments(&place, &installation).await?,
         };
+        let Start { mut file, verified, .. } =
+            start.ok_or_else(|| BackupError::Missing("a backup".to_owned()))?;
         let mut sources = Sources::new(verified, self.folder.path())?;
-        sources.read_key_file(&place).await?;
+        sources.read_key_file(&place, goal).await?;
         sources.read_place(&place, &installation, bad).await?;
         sources.read_later_backups(&place, &installation).await?;
         if let Some(head) = survivors.head_file {
@@ -154,6 +159,15 @@ impl Site {
         survivors.stream.iter().try_for_each(|event| sources.add_event(event))?;
         let recovery = sources.recover(&mut file, goal, self.now())?;
         Ok(Recovered { recovery, file })
+    }
+
+    /// Restores into a new store, and leaves the place alone.
+    pub(super) async fn copy(&mut self, recovered: &mut Recovered, secrets: &ChosenSecrets) -> MemoryStore {
+        let Recovered { recovery, file } = recovered;
+        let record = recovery.record(secrets, None, self.now()).unwrap();
+        let store = MemoryStore::default();
+        recovery.restore(&store, file, secrets, &record, &mut |_| true).await.unwrap();
+        store
     }
 
     /// Restores into a new store, which then replaces the site's store.

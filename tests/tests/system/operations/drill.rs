@@ -224,7 +224,7 @@ async fn interrupted_restore_goes_on_and_credentials_are_replaced_in_bulk(old: I
     let first = on_host(&new, &format!("system restore {name}"));
     let unknown =
         format!("The time from {} until now is unknown", printed(&first)["unknown_after"].as_str().unwrap());
-    for warning in [unknown.as_str(), "has no recorded decisions", "The newer backup"] {
+    for warning in [unknown.as_str(), "Sign-ins and recorded decisions", "The newer backup"] {
         assert!(stderr(&first).contains(warning), "{first:?}");
     }
     let too_late =
@@ -279,9 +279,9 @@ async fn restore_names_the_user_of_an_application_by_their_key() {
     post(&application, "changes", json!({"changes": [{"grant": share, "remove": true}]})).await;
     server.stop().unwrap();
 
-    let report = incomplete(&on_host(
+    let report = printed(&on_host(
         &new,
-        &format!("system restore --take-over --keep-credentials --until {shared}"),
+        &format!("system restore --take-over --keep-credentials --until {shared} --repeat none"),
     ));
 
     assert!(report["abandoned"]["additional"].to_string().contains("docs:customer-4711"), "{report}");

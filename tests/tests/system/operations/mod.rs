@@ -2,6 +2,8 @@
 
 mod bad_files;
 mod bucket_requests;
+mod copies;
+mod defaults;
 mod drill;
 mod lost_database;
 mod picky_bucket;

@@ -120,3 +120,20 @@ async fn bucket_that_refuses_checksums_takes_backups() {
         );
     }
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn foreign_keys_in_the_bucket_stop_neither_a_backup_nor_a_restore() {
+    let bucket = PickyBucket::start().await;
+    for key in ["charter//notes.txt", "/notes.txt", "a/../notes.txt", "notes&#x1;.txt"] {
+        bucket.contents.lock().unwrap().objects.insert(key.to_owned(), "a note".into());
+    }
+    let [old, new] = [(); 2].map(|()| bucket.configure(installation(), "CHARTER_BACKUPS"));
+    let server = Server::start(&old).await.unwrap();
+    let admin = server.set_up().await.unwrap();
+
+    tokio::task::block_in_place(|| charter(&old, &admin, "system backup"));
+
+    server.stop().unwrap();
+    let report = tokio::task::block_in_place(|| printed(&on_host(&new, "system restore")));
+    assert_eq!(report["users_with_key"], 1);
+}

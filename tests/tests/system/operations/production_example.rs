@@ -26,14 +26,13 @@ struct Machine {
 
 impl Machine {
     fn new() -> Self {
-        let installation = Installation::unmigrated(None).unwrap();
+        let installation = Installation::unmigrated(None).unwrap().with_default_backups();
         let names = ["charter.example.org".to_owned(), "127.0.0.1".to_owned()];
         let certified = rcgen::generate_simple_self_signed(names).unwrap();
         for name in ["tls.pem", "authority.pem"] {
             installation.secret_file(name, &certified.cert.pem()).unwrap();
         }
         installation.secret_file("tls.key", &certified.signing_key.serialize_pem()).unwrap();
-        installation.secret_file("wrapping.key", &"5a".repeat(32)).unwrap();
         let port = || free_port().unwrap();
         Self {
             installation,
@@ -160,6 +159,7 @@ async fn example_backs_up_is_watched_and_survives_a_server() {
     machine.postgres.sql(&machine.adapted("postgresql.sql")).unwrap();
     let _nats = machine.start_nats();
     machine.install("charter.toml");
+    printed(&machine.output("system keys create-wrapping-key wrapping.key"));
     let owner =
         format!("postgres://charter_owner:OWNER_PASSWORD@127.0.0.1:{}/charter", machine.postgres.port());
     printed(&machine.output(&format!("system migrate --migration-url {owner}")));

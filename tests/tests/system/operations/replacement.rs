@@ -28,7 +28,7 @@ async fn take_over_refuses_while_the_old_installation_makes_changes() {
     assert!(refused.status.code() == Some(5) && stderr(&refused).contains("still runs"), "{refused:?}");
     assert!(backups.files(".timeline").is_empty() && !new.data_folder(0).join("charter.db").exists());
     let copy = backups.installation();
-    let until = format!("system restore --until {}", SystemClock.now());
+    let until = format!("system restore --repeat none --until {}", SystemClock.now());
     let copied = tokio::task::block_in_place(|| on_host(&copy, &until));
     assert!(stderr(&copied).contains("only a copy") && backups.files(".timeline").is_empty(), "{copied:?}");
     let forced = tokio::task::block_in_place(|| on_host(&new, &format!("{TAKE_OVER} --even-if-running")));

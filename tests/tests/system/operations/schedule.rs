@@ -25,8 +25,7 @@ async fn scheduled_backups_can_be_restored(with_place: impl Fn(Installation) -> 
     let old = old
         .with_env("CHARTER_STEP_UP", "all")
         .with_env("CHARTER_BACKUP_EVERY", "1s")
-        .with_env("CHARTER_BACKUP_DAYS", "0")
-        .with_env("CHARTER_BACKUP_INCLUDE", "decisions,sign-ins");
+        .with_env("CHARTER_BACKUP_DAYS", "0");
     let server = Server::start(&old).await.unwrap();
     until("an old backup is deleted", async || server.output().contains("an old backup was deleted")).await;
     assert!(!server.output().contains("ERROR"), "{}", server.output());

@@ -108,15 +108,3 @@ async fn doctor_fails_on_a_read_only_database() {
         "{output:?}"
     );
 }
-
-#[tokio::test(flavor = "multi_thread")]
-async fn server_warns_of_a_wrapping_key_that_everyone_can_read() {
-    let site = Installation::new(DatabaseKind::Sqlite).unwrap();
-    let file = site.secret_file("wrapping.key", &"a".repeat(64)).unwrap();
-    std::fs::set_permissions(&file, std::os::unix::fs::PermissionsExt::from_mode(0o644)).unwrap();
-    let site = site.with_env("CHARTER_WRAPPING_KEY_FILE", file.to_str().unwrap());
-
-    let server = Server::start(&site).await.unwrap();
-
-    server.wait_for_output("can read the wrapping key").await.unwrap();
-}

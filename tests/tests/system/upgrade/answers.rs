@@ -72,7 +72,9 @@ pub(super) async fn restore_backup(fixture: &Fixture) -> UpgradedServer {
     let backup = ending_in(".backup");
     let keys = ending_in(".keys");
     let installation = fixture.with_wrapping_key(Installation::new(DatabaseKind::Sqlite).unwrap());
-    installation.run_ok(&["system", "restore", &backup, "--keys", &keys, "--keep-passwords"]).unwrap();
+    installation
+        .run_ok(&["system", "restore", &backup, "--keys", &keys, "--keep-passwords", "--take-over"])
+        .unwrap();
     UpgradedServer::start(installation, files).await
 }
 

@@ -3,7 +3,7 @@
 use super::running_sessions::began_by;
 use charter_api_types as dto;
 use charter_control::{SignInEntry, SignInOutcome, SignInProof, SignInQuery};
-use charter_events::{CorePermission, Scope, UserId};
+use charter_events::{CorePermission, Scope, Timestamp, UserId};
 use charter_http::views::lists::filters;
 use charter_http_core::{
     describe, names_of,
@@ -13,6 +13,11 @@ use charter_http_core::{
     response::{ApiResponse, ApiResult},
     views::UserNames,
 };
+use charter_store::{as_of::LostTime, lost_times, restored};
+
+const DAY_MICROS: i64 = 86_400_000_000;
+/// Another server writes a sign-in within this time, so a backup may lack the sign-ins just before it.
+const WRITTEN_WITHIN_MICROS: i64 = 15_000_000;
 
 pub(crate) const OUTCOME: Parameter =
     Parameter::one_of("outcome", names_of!(SignInOutcome::ALL), "Only sign-ins that ended like this");
@@ -68,7 +73,35 @@ async fn page_of(request: &AuthenticatedRequest, user: Option<UserId>) -> Result
         next: found.continues_before.map(|id| page.next_cursor_by_key(&id.to_string())),
         kept_days: accounts.sign_in_days(),
         dropped: None,
+        unknown: unknown_spans(request, query.from).await?,
     })
+}
+
+/// Returns the lost times that reach into the kept days, and into the time that was asked for.
+async fn unknown_spans(
+    request: &AuthenticatedRequest,
+    from: Option<Timestamp>,
+) -> Result<Vec<dto::UnknownSpan>, Problem> {
+    let control = &request.app.control;
+    let store = control.store();
+    let span = |lost: LostTime, restore| dto::UnknownSpan {
+        from: lost.from,
+        to: lost.to,
+        restore,
+        file_ends: false,
+    };
+    let mut spans: Vec<_> =
+        lost_times::read(store.as_ref()).await?.into_iter().map(|lost| span(lost, None)).collect();
+    for &restore in request.policy.restores() {
+        let mut lost = restored::lost_records(store.as_ref(), restore).await?;
+        lost.from = lost.from.saturating_add_micros(-WRITTEN_WITHIN_MICROS);
+        spans.push(span(lost, Some(restore)));
+    }
+    let kept_since =
+        request.now.saturating_add_micros(-i64::from(control.accounts().sign_in_days()) * DAY_MICROS);
+    spans.retain(|span| span.to > kept_since && Some(span.to) > from);
+    spans.sort_by_key(|span| span.from);
+    Ok(spans)
 }
 
 fn view(entry: SignInEntry, names: &UserNames) -> dto::SignInEntry {

@@ -161,6 +161,10 @@ fn what_is_missing(page: &dto::SignInList) -> Vec<String> {
     if page.kept_days == 0 {
         sentences.push("This server records no sign-ins: it runs with `--sign-in-days 0`.".to_owned());
     }
+    for dto::UnknownSpan { from, to, restore, .. } in &page.unknown {
+        let why = if restore.is_some() { "a backup was restored" } else { "events were lost" };
+        sentences.push(format!("Sign-ins from {from} to {to} may be missing, because {why}."));
+    }
     if let Some(dropped) = page.dropped.filter(|dropped| *dropped > 0) {
         let dropped = counted(dropped, "attempt");
         sentences.push(format!("Not recorded in that time, because there were too many: {dropped}."));

@@ -17,10 +17,12 @@ use charter_replay_tools::{
     backup::{BackupError, Contents, ProgressCallback, UserKeys, Verified, read_keys, verify},
 };
 use charter_server::{
-    ErrorKind,
+    ErrorKind, TAKE_OVER_ADVICE,
     backup::{BackupPlace, PlaceArgs},
     store::{Access, OpenStore, StoreArgs},
+    wrapping::WrappingArgs,
 };
+use charter_store::{WrappingKeys, restored::is_copy};
 use serde_json::{Value, json};
 use std::{
     fs::File,
@@ -69,6 +71,8 @@ struct Take {
     store: StoreArgs,
     #[command(flatten)]
     place: PlaceArgs,
+    #[command(flatten)]
+    wrapping: WrappingArgs,
 }
 
 #[derive(Debug, clap::Args)]
@@ -78,6 +82,8 @@ struct Verify {
     /// Also check this file of users' keys
     #[arg(long, value_name = "FILE")]
     keys: Option<PathBuf>,
+    #[command(flatten)]
+    wrapping: WrappingArgs,
 }
 
 pub(crate) async fn run(app: &App, args: Args) -> Outcome {
@@ -134,7 +140,7 @@ fn text<'a>(value: &'a Value, member: &str) -> &'a str {
 
 async fn take_offline(app: &App, args: &Take) -> Outcome {
     let location = args.store.location()?;
-    let place = args.place.required_place(&location)?;
+    let place = args.place.place_to_write(&location, &args.wrapping)?;
     // Opening a store for writing would create a missing one, and there would be nothing to back up.
     location.open(Access::ReadOnly).await?.close().await;
     charter_server::loss::require_no_loss(&location).await?;
@@ -145,7 +151,14 @@ async fn take_offline(app: &App, args: &Take) -> Outcome {
             failure
         }
     })?;
-    let done = take_backup(app, &opened, place).await;
+    let done = async {
+        if args.place.leaves_data_folder(&location) && is_copy(opened.store.as_ref()).await? {
+            let refusal = "this store is a restored copy, and writes no backup outside its data folder";
+            return Err(Failure::new(Exit::Conflict, refusal).hint(TAKE_OVER_ADVICE));
+        }
+        take_backup(app, &opened, place).await
+    };
+    let done = done.await;
     opened.close().await;
     let result = done?;
     let output = json!({"detail": result.to_string(), "result": result});
@@ -194,9 +207,14 @@ async fn with_progress_bar(
 }
 
 fn verify_file(app: &App, args: &Verify) -> Outcome {
-    let (_, Verified { contents, policy, .. }) = open_verified(app, &args.file)?;
-    let keys = args.keys.as_deref().map(read_keys_file).transpose()?;
-    let Contents { head, made_at, passwords, digest, bytes } = contents;
+    let wrapping = args.wrapping.keys()?;
+    let (_, verified) = open_verified(app, &args.file, &wrapping)?;
+    let passwords = verified.password_count();
+    if passwords.is_none() {
+        app.out.warn("The secrets in this backup were not decrypted. A restore needs their key as `--wrapping-key-file`.");
+    }
+    let Verified { contents: Contents { head, made_at, digest, bytes }, policy, .. } = verified;
+    let keys = args.keys.as_deref().map(|path| read_keys_file(path, &wrapping)).transpose()?;
     if let Some(keys) = keys.as_ref().filter(|keys| keys.log_id != head.log_id) {
         let error = BackupError::OtherKeys { keys: keys.log_id, backup: head.log_id };
         return Err(Failure::new(Exit::Conflict, error_chain(&error)));
@@ -232,19 +250,24 @@ fn verify_file(app: &App, args: &Verify) -> Outcome {
 }
 
 /// Verifies a backup, and returns it with its open file.
-pub(crate) fn open_verified(app: &App, path: &Path) -> Outcome<(File, Verified)> {
+pub(crate) fn open_verified(app: &App, path: &Path, wrapping: &WrappingKeys) -> Outcome<(File, Verified)> {
     let mut file = File::open(path).context(format_args!("read `{}`", path.display()))?;
-    let verified = verify_open(app, &mut file, path)?;
+    let verified = verify_open(app, &mut file, path, wrapping)?;
     Ok((file, verified))
 }
 
-pub(crate) fn verify_open(app: &App, file: &mut File, path: &Path) -> Outcome<Verified> {
+pub(crate) fn verify_open(
+    app: &App,
+    file: &mut File,
+    path: &Path,
+    wrapping: &WrappingKeys,
+) -> Outcome<Verified> {
     let mut bar = None;
     let mut report_progress = |Progress { at, end }| {
         bar.get_or_insert_with(|| app.out.progress("verifying", Some(end.get()))).set_position(at.get());
         true
     };
-    let verified = verify(&mut BufReader::new(file), &mut report_progress);
+    let verified = verify(&mut BufReader::new(file), wrapping, &mut report_progress);
     if let Some(bar) = bar {
         bar.finish();
     }
@@ -266,14 +289,15 @@ pub(crate) async fn while_verifying<T>(app: &App, work: impl AsyncFnOnce(Progres
 }
 
 /// Reads a file of user keys.
-pub(crate) fn read_keys_file(path: &Path) -> Outcome<UserKeys> {
+pub(crate) fn read_keys_file(path: &Path, wrapping: &WrappingKeys) -> Outcome<UserKeys> {
     let file = File::open(path).context(format_args!("read `{}`", path.display()))?;
-    read_keys(&mut BufReader::new(file)).map_err(|error| {
-        Failure::error(format!(
+    read_keys(&mut BufReader::new(file), wrapping).map_err(|error| match error {
+        BackupError::OtherWrappingKey(_) => Failure::error(error_chain(&error)),
+        _ => Failure::error(format!(
             "`{}` is not an unchanged file of user keys: {}",
             path.display(),
             error_chain(&error)
-        ))
+        )),
     })
 }
 

@@ -1,14 +1,20 @@
-//! `charter system keys`: lists the keys of the installation, and replaces them.
+//! `charter system keys`: lists the keys of the installation, replaces them, and creates a wrapping key.
 
 use crate::{
     app::App,
     cmd::shared::{args::ConfirmArgs, times::parse_end},
-    exit::{Exit, Outcome},
+    exit::{Exit, Failure, Outcome, ResultExt},
     output::{TableLayout, as_sent, column},
 };
 use charter_api_types::RotateKeysRequest;
 use charter_events::{KeyPurpose, Timestamp};
+use charter_store::WrappingKeys;
 use serde_json::Value;
+use std::{
+    fs::OpenOptions,
+    io::Write,
+    path::{Path, PathBuf},
+};
 
 const SHAPE: TableLayout = TableLayout {
     columns: &[
@@ -29,6 +35,11 @@ pub(crate) enum Verb {
     Ls,
     /// Replace keys on all servers
     Rotate(Rotate),
+    /// Write a new key for `--wrapping-key-file` into a file. No server has to run
+    CreateWrappingKey {
+        /// The file, which must not exist yet
+        file: PathBuf,
+    },
 }
 
 #[derive(Debug, clap::Args)]
@@ -64,6 +75,7 @@ pub(crate) async fn run(app: &App, verb: Verb) -> Outcome {
                 .note("Fixed keys can't be replaced or wrapped. They protect the names of users in the log.");
         }
         Verb::Rotate(args) => rotate(app, args).await?,
+        Verb::CreateWrappingKey { file } => create_wrapping_key(app, &file)?,
     }
     Ok(Exit::Done)
 }
@@ -89,6 +101,28 @@ async fn rotate(app: &App, args: Rotate) -> Outcome<()> {
             "Nodes change to the new authority when they are connected."
         });
     }
+    Ok(())
+}
+
+/// An existing file is never replaced, because it may have the only key to the backups.
+fn create_wrapping_key(app: &App, path: &Path) -> Outcome<()> {
+    if app.is_preview() {
+        return Err(Failure::usage("creating a wrapping key can't be previewed"));
+    }
+    let key =
+        WrappingKeys::new_file().ok_or_else(|| Failure::error("the system provides no random numbers"))?;
+    let mut options = OpenOptions::new();
+    options.write(true).create_new(true);
+    #[cfg(unix)]
+    std::os::unix::fs::OpenOptionsExt::mode(&mut options, 0o600);
+    let written =
+        options.open(path).and_then(|mut file| file.write_all(key.as_bytes()).and_then(|()| file.sync_all()));
+    written.context(format_args!("create `{}`", path.display()))?;
+    app.out.note(&format!(
+        "Created `{}`. Give this file to every server as `wrapping_key_file`. Keep a copy apart from the backups: \
+         without the key, a restore has no names, passwords or tokens.",
+        path.display()
+    ));
     Ok(())
 }
 

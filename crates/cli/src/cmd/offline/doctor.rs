@@ -13,7 +13,6 @@ use charter_control::{StartProgress, fold_log};
 use charter_events::{EVENT_TYPES, Head};
 use charter_policy::Policy;
 use charter_server::{
-    backup::PlaceArgs,
     loss::{Examination, examine, examine_closed},
     nats::NatsArgs,
     schema::{SchemaVersions, schema_versions},
@@ -41,7 +40,7 @@ pub(crate) struct Args {
     #[command(flatten)]
     nats: NatsArgs,
     #[command(flatten)]
-    place: PlaceArgs,
+    backups: backups::BackupArgs,
     #[command(flatten)]
     protection: ProtectionArgs,
     #[command(flatten)]
@@ -108,9 +107,7 @@ pub(crate) async fn run(app: &App, args: Args) -> Outcome {
     if let Some(nats) = nats {
         findings.push("stream", stream::examine(&nats, opened.store.as_ref(), &head).await);
     }
-    match backups::examine(args.place.place(&location)?.as_ref(), opened.store.as_ref(), policy.as_ref())
-        .await
-    {
+    match args.backups.examine(&location, opened.store.as_ref(), policy.as_ref()).await {
         Ok(found) => found.into_iter().for_each(|protection| findings.push_protection("backups", protection)),
         Err(cause) => findings.push("backups", Err(cause)),
     }

@@ -1,12 +1,16 @@
-//! `charter system migrate`: brings a store's schema up to date, or only reports whether it is.
+//! `charter system migrate`: brings a store's schema up to date, or only reports whether it is. It changes nothing
+//! while the server's settings lack a choice, because no server of this release would start afterwards.
 
 use crate::{
     app::App,
     exit::{Exit, Failure, Outcome},
 };
 use charter_server::{
+    ServerError,
+    backup::PlaceArgs,
     schema::{OwnerArgs, SchemaVersions, any_schema_versions, schema_versions},
     store::{Access, StoreArgs, StoreLocation, store_failure},
+    wrapping::WrappingArgs,
 };
 use charter_store_postgres::{self as postgres, Migrated, SecretUrl};
 use serde_json::json;
@@ -17,10 +21,15 @@ pub(crate) struct Args {
     store: StoreArgs,
     #[command(flatten)]
     owner: OwnerArgs,
+    #[command(flatten)]
+    place: PlaceArgs,
+    #[command(flatten)]
+    wrapping: WrappingArgs,
     /// Database role of the servers, which gets the rights they need [default: that of `--database-url`]
     #[arg(long, value_name = "ROLE")]
     server_role: Option<String>,
-    /// Only show which schema the store has and which one this build needs. Exit code 3 if they differ
+    /// Only show which schema the store has and which one this build needs. Exit code 3 if they differ, or if
+    /// the server's settings lack a choice
     #[arg(long)]
     check: bool,
 }
@@ -28,10 +37,26 @@ pub(crate) struct Args {
 pub(crate) async fn run(app: &App, args: Args) -> Outcome {
     let owner = args.owner.owner()?;
     let server = args.store.database()?;
-    match owner.or_else(|| server.clone()) {
+    // The owner of a database may migrate it far from the servers, without their settings.
+    let has_settings = server.is_some() || owner.is_none();
+    let choices = if has_settings { missing_choices(&args)? } else { Vec::new() };
+    for choice in &choices {
+        app.out.warn(&format!("A server of this release would not start: {}.", choice.message));
+        choice.hints.iter().for_each(|hint| app.out.warn(&format!("hint: {hint}")));
+    }
+    if !choices.is_empty() && !args.check {
+        return Err(Failure::usage("nothing was changed, because the server's settings lack a choice"));
+    }
+    let exit = match owner.or_else(|| server.clone()) {
         Some(owner) => migrate_database(app, &args, &owner, server.as_ref()).await,
         None => migrate_folder(app, &args).await,
-    }
+    }?;
+    Ok(if choices.is_empty() { exit } else { Exit::Denied })
+}
+
+fn missing_choices(args: &Args) -> Outcome<Vec<ServerError>> {
+    let of_place = args.place.missing_choice(&args.store.location()?, &args.wrapping);
+    Ok(of_place.map(|(_, error)| error).into_iter().chain(args.wrapping.keys().err()).collect())
 }
 
 async fn migrate_database(app: &App, args: &Args, owner: &SecretUrl, server: Option<&SecretUrl>) -> Outcome {

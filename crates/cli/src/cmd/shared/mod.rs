@@ -13,6 +13,7 @@ pub(crate) mod lists;
 pub(crate) mod names;
 pub(crate) mod object_names;
 pub(crate) mod period_report;
+pub(crate) mod place_verdict;
 pub(crate) mod previews;
 pub(crate) mod summary_text;
 pub(crate) mod table_layouts;

@@ -3,16 +3,14 @@
 
 mod ring;
 mod stored;
-mod wrapping;
 
 pub use ring::{InstallationKey, KeyHistory, KeyRing, KeyState, KeyUnavailable};
-pub use wrapping::{InvalidWrappingKeys, WrappingKeys};
 
 use charter_commands::RotateKeys;
 use charter_engine::{CommandError, Engine, Receipt, Request, RequestMeta, StartError};
 use charter_events::{KeyPurpose, KeyRotated, Offset, Timestamp};
 use charter_policy::Caller;
-use charter_store::{InstallationSecrets, Key32, SecretWrite, StoreError, causes};
+use charter_store::{InstallationSecrets, Key32, SecretWrite, StoreError, WrappingKeys, causes};
 use std::{sync::Arc, time::Duration};
 use tokio::sync::{Mutex, watch};
 use zeroize::Zeroizing;

@@ -1,8 +1,10 @@
 //! All keys that an installation has had, and which of them count.
 
-use super::{stored::StoredKey, wrapping::WrappingKeys};
+use super::stored::StoredKey;
 use charter_events::{KeyPurpose, LogId, Timestamp};
-use charter_store::{InstallationSecrets, Key32, Record, RecordKind, RecordQuery, Store, StoreError};
+use charter_store::{
+    InstallationSecrets, Key32, Record, RecordKind, RecordQuery, Store, StoreError, WrappingKeys,
+};
 use charter_transparency::{Signer, origin};
 use hmac::{Hmac, KeyInit, Mac};
 use sha2::Sha256;

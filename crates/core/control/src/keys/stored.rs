@@ -1,8 +1,7 @@
 //! A new key as a record of the store. Such a record never changes.
 
-use super::wrapping::WrappingKeys;
 use charter_events::{KeyPurpose, KeyRotated, Offset, Timestamp};
-use charter_store::{Fault, FaultKind, Key32, Record, RecordKind, RecordValue, StoreError};
+use charter_store::{Fault, FaultKind, Key32, Record, RecordKind, RecordValue, StoreError, WrappingKeys};
 use serde::{Deserialize, Serialize};
 use uuid::Uuid;
 use zeroize::{Zeroize, Zeroizing};
@@ -34,7 +33,7 @@ impl StoredKey {
         let id = record_id(rotation);
         let is_wrapped = wrapping.wraps();
         let secret = if is_wrapped {
-            hex::encode(wrapping.wrap(secret, id.as_bytes())?)
+            hex::encode(wrapping.wrap(secret.expose(), id.as_bytes())?)
         } else {
             hex::encode(secret.expose())
         };
@@ -53,9 +52,9 @@ impl StoredKey {
 
     /// Returns `None` if it is wrapped by another key.
     pub(super) fn secret(&self, wrapping: &WrappingKeys) -> Option<Key32> {
-        let bytes = Zeroizing::new(hex::decode(&self.secret).ok()?);
+        let mut bytes = Zeroizing::new(hex::decode(&self.secret).ok()?);
         if self.is_wrapped {
-            return wrapping.unwrapped(&bytes, record_id(&self.rotation).as_bytes());
+            bytes = wrapping.unwrapped(&bytes, record_id(&self.rotation).as_bytes())?;
         }
         bytes.as_slice().try_into().ok().map(Key32::new)
     }

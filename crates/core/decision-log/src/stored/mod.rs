@@ -6,7 +6,7 @@ pub(crate) mod period;
 use crate::error::{DecisionLogError, Result};
 use charter_engine::{Engine, with_timeout};
 use charter_events::Timestamp;
-use charter_store::{Record, RecordKind, RecordQuery, RecordValue, SecretWrite};
+use charter_store::{Record, RecordKind, RecordQuery, RecordValue, SecretWrite, as_of::LostTime, restored};
 use period::Period;
 use std::time::Duration;
 use uuid::Uuid;
@@ -26,10 +26,17 @@ pub(crate) struct Periods {
     pub(crate) all: Vec<Period>,
     /// Up to this time, decisions may have been deleted.
     pub(crate) horizon: Option<Timestamp>,
+    /// The times whose decisions a restore has lost.
+    pub(crate) lost: Vec<LostTime>,
 }
 
 pub(crate) async fn periods(engine: &Engine) -> Result<Periods> {
     let mut periods = Periods::default();
+    let store = engine.store();
+    for &restore in engine.policy().restores() {
+        let reading = restored::lost_records(store.as_ref(), restore);
+        periods.lost.push(with_timeout(STORE_WAIT, "reading decisions", reading).await?);
+    }
     let mut query = RecordQuery::of_kind(RecordKind::DecisionPeriod);
     loop {
         let page = read(engine, query).await?;

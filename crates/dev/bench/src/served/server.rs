@@ -143,7 +143,7 @@ pub(super) fn object_name(rbac: &RbacW, number: usize) -> String {
     format!("{of}:{}", RbacW::object_id(number))
 }
 
-/// Starts a server on a data folder, with its defaults except for the given options.
+/// Starts a server on a data folder, with its defaults except for backups and the given options.
 pub(super) fn serve(data: &Path, options: &[&str]) -> anyhow::Result<Process> {
     serve_with(&built_program()?, data, options)
 }
@@ -168,6 +168,8 @@ fn command_of(program: &Path, data: &Path) -> anyhow::Result<Command> {
     let data = std::path::absolute(data)?;
     let mut command = Command::new(program);
     command.env_clear().env("HOME", data.join("home")).env("CHARTER_DATA", data);
+    // The peers take no backups either.
+    command.env("CHARTER_BACKUPS", "none");
     Ok(command)
 }
 

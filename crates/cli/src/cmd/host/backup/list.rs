@@ -2,13 +2,13 @@
 
 use crate::{
     app::App,
-    cmd::shared::times::now,
+    cmd::shared::place_verdict::PlaceVerdict,
     exit::{Exit, Failure, Outcome, error_chain},
     output::{TableLayout, as_sent, column},
 };
 use charter_events::Offset;
-use charter_replay_tools::backup::{BackupError, Examiner, Installation, KeptSegment, Place, Restorable};
-use charter_server::{backup::PlaceArgs, store::StoreArgs};
+use charter_replay_tools::backup::{BackupError, BadFile, Installation, KeptSegment, Place};
+use charter_server::{backup::PlaceArgs, store::StoreArgs, wrapping::WrappingArgs};
 use serde_json::{Value, json};
 
 #[derive(Debug, clap::Args)]
@@ -17,6 +17,8 @@ pub(super) struct Args {
     store: StoreArgs,
     #[command(flatten)]
     place: PlaceArgs,
+    #[command(flatten)]
+    wrapping: WrappingArgs,
 }
 
 const LAYOUT: TableLayout = TableLayout {
@@ -41,17 +43,16 @@ struct Run<'a> {
 }
 
 pub(super) async fn run(app: &App, args: &Args) -> Outcome {
-    let place = args.place.required_place(&args.store.location()?)?.place();
+    let place = args.place.required_place(&args.store.location()?, &args.wrapping)?.place();
     let mut rows = Vec::new();
     let mut answers = Vec::new();
     let reading = async {
         for installation in place.list().await? {
-            let restorable = Examiner::default().examine(&place, installation.log_id, now()).await?;
-            rows.extend(rows_of(&place, &installation, &restorable).await?);
-            let bad_files =
-                restorable.bad_files.iter().map(|file| format!("A restore can't use a file: {}.", file.why));
-            answers.extend(bad_files);
-            answers.push(format!("Log {}: {restorable}.", installation.log_id));
+            let verdict = PlaceVerdict::of(&place, installation.log_id).await;
+            let bad_files = verdict.bad_files();
+            rows.extend(rows_of(&place, &installation, bad_files).await?);
+            answers.extend(bad_files.iter().map(|file| format!("A restore can't use a file: {}.", file.why)));
+            answers.push(format!("Log {}: {verdict}.", installation.log_id));
         }
         Ok::<_, BackupError>(())
     };
@@ -64,12 +65,12 @@ pub(super) async fn run(app: &App, args: &Args) -> Outcome {
 async fn rows_of(
     place: &Place,
     installation: &Installation,
-    restorable: &Restorable,
+    bad_files: &[BadFile],
 ) -> Result<Vec<Value>, BackupError> {
     let mut rows = Vec::new();
     let log_id = installation.log_id;
     for backup in &installation.backups {
-        let bad_file = restorable.bad_files.iter().find(|file| file.name == backup.name);
+        let bad_file = bad_files.iter().find(|file| file.name == backup.name);
         let note = bad_file.map(|file| &file.why).or(backup.fault.as_ref());
         rows.push(json!({
             "log_id": log_id, "kind": "backup", "first": 1, "last": backup.offset, "time": backup.made_at,

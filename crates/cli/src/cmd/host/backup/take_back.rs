@@ -12,8 +12,9 @@ use charter_server::{
     backup::{BackupPlace, PlaceArgs},
     nats::NatsArgs,
     store::{Access, OpenStore, StoreArgs},
+    wrapping::WrappingArgs,
 };
-use charter_store::{Store, lost_times};
+use charter_store::{Store, lost_times, restored::remove_copy_mark};
 use serde_json::json;
 
 #[derive(Debug, clap::Args)]
@@ -26,12 +27,14 @@ pub(super) struct Args {
     #[command(flatten)]
     place: PlaceArgs,
     #[command(flatten)]
+    wrapping: WrappingArgs,
+    #[command(flatten)]
     nats: NatsArgs,
 }
 
 pub(super) async fn run(app: &App, args: &Args) -> Outcome {
     let location = args.store.location()?;
-    let place = args.place.required_place(&location)?;
+    let place = args.place.place_to_write(&location, &args.wrapping)?;
     // Opening a store for writing would create a missing one.
     location.open(Access::ReadOnly).await?.close().await;
     app.confirm(
@@ -62,6 +65,7 @@ async fn take_back(app: &App, opened: &OpenStore, place: &BackupPlace, bus: Opti
     // The event that records this backup begins the new timeline.
     let backup = take_backup(app, opened, place.before_taking_back()).await?;
     let old_key_file = place.place().take_back(store, now()).await.map_err(failure)?;
+    remove_copy_mark(store).await?;
     if let Some(lost) = lost {
         app.out.warn(&format!(
             "This store lacks the other store's changes since {}, so access that was taken away in that time is back. \

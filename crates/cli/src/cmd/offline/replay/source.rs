@@ -21,8 +21,9 @@ use charter_replay_tools::{
 use charter_server::{
     loss::Records,
     store::{Access, OpenStore, StoreArgs, StoreLocation, store_failure},
+    wrapping::WrappingArgs,
 };
-use charter_store::{AsOf, Key32, LogStore, MemoryStore, UserKey, as_of::LostTime};
+use charter_store::{AsOf, Key32, LogStore, MemoryStore, UserKey, WrappingKeys, as_of::LostTime};
 use std::{
     collections::{BTreeMap, BTreeSet},
     path::{Path, PathBuf},
@@ -35,6 +36,8 @@ pub(crate) struct LogSourceArgs {
     /// Read an exported log or a backup instead of a store; `-` is stdin. It is loaded into memory
     #[arg(long, value_name = "FILE")]
     file: Option<PathBuf>,
+    #[command(flatten)]
+    wrapping: WrappingArgs,
 }
 
 #[derive(Debug, clap::Args)]
@@ -66,7 +69,7 @@ impl LogSourceArgs {
         match &self.file {
             Some(path) => {
                 self.store.refuse_beside_file(path)?;
-                from_file(app, path).await.map(Box::new).map(Log::InFile)
+                from_file(app, path, &self.wrapping.keys()?).await.map(Box::new).map(Log::InFile)
             }
             None => {
                 let location = self.store.location()?;
@@ -81,7 +84,11 @@ impl LogSourceArgs {
 impl NamedLogSourceArgs {
     /// Opens the log for reading only.
     pub(crate) async fn open(&self, app: &App) -> Outcome<Log> {
-        let keys = self.keys.as_deref().map(read_keys_file).transpose()?;
+        let keys = self
+            .keys
+            .as_deref()
+            .map(|path| read_keys_file(path, &self.source.wrapping.keys()?))
+            .transpose()?;
         let mut log = self.source.open(app).await?;
         let Some(keys) = keys else { return Ok(log) };
         let log_id = log.head().await?.log_id;
@@ -111,11 +118,12 @@ pub(super) async fn lost_times_of(
     Ok(lost_times)
 }
 
-async fn from_file(app: &App, path: &Path) -> Outcome<FileLog> {
+async fn from_file(app: &App, path: &Path, wrapping: &WrappingKeys) -> Outcome<FileLog> {
     let mut input = open_reader(path)?;
     if backup::is_backup(input.as_mut()).context(format_args!("read `{}`", path.display()))? {
-        let loaded =
-            backup::load(input.as_mut(), &mut |_| true).await.map_err(|error| backup_failure(&error))?;
+        let loaded = backup::load(input.as_mut(), wrapping, &mut |_| true)
+            .await
+            .map_err(|error| backup_failure(&error))?;
         let ends_at = loaded.contents.made_at.max(loaded.contents.head.recorded_at);
         return Ok(FileLog {
             events: loaded.log,
@@ -225,10 +233,8 @@ impl Log {
         match self.tag_key().await? {
             Some(key) => Ok(name_tags(&key, newest, text)),
             None if is_id(text) => Ok(Vec::new()),
-            None => {
-                Err(Failure::usage("the names of users are encrypted in a file")
-                    .hint("use the id of the user"))
-            }
+            None => Err(Failure::usage("the names of users are encrypted in a file")
+                .hint("use the id of the user, or for an encrypted backup add `--wrapping-key-file`")),
         }
     }
 

@@ -7,7 +7,7 @@ use crate::{
     exit::{Exit, Failure, Outcome, ResultExt, error_chain},
     output::Format,
 };
-use charter_control::{KeyRing, WrappingKeys};
+use charter_control::KeyRing;
 use charter_events::KeyPurpose;
 use charter_replay_tools::{
     Progress, ToolError, VerifyError,
@@ -19,6 +19,7 @@ use charter_server::{
     store::{Access, OpenStore, StoreArgs, store_failure},
     wrapping::missing_wrapping_key,
 };
+use charter_store::WrappingKeys;
 use charter_transparency::{Checkpoint, NoteError, Signer, VerifierKey, origin};
 use serde_json::{Value, json};
 use std::path::PathBuf;
@@ -106,7 +107,7 @@ fn print_result(app: &App, verified: &VerifiedLog, files: &CheckpointFiles) -> O
 async fn check_file(app: &App, path: &std::path::Path, checkpoints: &[Checkpoint]) -> Outcome<VerifiedLog> {
     let mut input = open_reader(path)?;
     if backup::is_backup(input.as_mut()).context(format_args!("read `{}`", path.display()))? {
-        let loaded = backup::load(input.as_mut(), &mut |_| true)
+        let loaded = backup::load(input.as_mut(), &WrappingKeys::default(), &mut |_| true)
             .await
             .map_err(|error| print_backup_fault(app, error))?;
         return verify_against(&loaded.log, checkpoints, |_| ())

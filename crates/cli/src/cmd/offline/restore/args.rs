@@ -1,5 +1,6 @@
 //! The arguments of a restore.
 
+use super::repetition::Repeat;
 use crate::{
     cmd::shared::{names::parse_username, times::parse_last_version},
     example::example,
@@ -8,7 +9,7 @@ use crate::{
 use charter_events::{Hash, LogId, Slug, Timestamp};
 use charter_replay_tools::roll_forward::{Goal, Kept};
 use charter_server::{
-    backup::PlaceArgs,
+    backup::{BackupPlace, PlaceArgs},
     input::SecretArg,
     nats::NatsArgs,
     schema::OwnerArgs,
@@ -24,7 +25,7 @@ use std::path::PathBuf;
     "charter system restore --trial trial",
     "charter system restore --preview",
     "charter system restore --take-over --keep-credentials",
-    "charter system restore --take-over --admin ada --until 2026-03-01T09:30:00Z",
+    "charter system restore --take-over --admin ada --until 2026-03-01T09:30:00Z --repeat all",
 ]))]
 pub(crate) struct Args {
     /// The backup file, or its name or log id among the server's backups [default: the newest of the server's backups]
@@ -36,17 +37,19 @@ pub(crate) struct Args {
     /// Restore no command that ended after this offset or time, and abandon the later events
     #[arg(long, value_parser = parse_last_version, value_name = "OFFSET|TIME")]
     pub(super) until: Option<AsOf>,
+    /// With `--until`: which of the abandoned commands that took access away are repeated. It is `all`, `none`, or their
+    /// offsets, which `--preview` lists
+    #[arg(long, value_name = "all|none|OFFSETS", requires = "until")]
+    pub(super) repeat: Option<Repeat>,
     /// Agree to the head with this hash, which `--preview` names: a signed head, or a source that others contradict.
     /// `none` ignores signed heads
     #[arg(long, value_parser = parse_trusted_head, value_name = "HASH")]
     trust_head: Vec<TrustHead>,
     /// Replace the lost installation: stop its servers, take away the access that events without proof took away, and
-    /// replace an outdated stream and key file. After an interruption, run the command again
+    /// replace an outdated stream and key file. Without it, the store is only a copy. After an interruption, run the
+    /// command again
     #[arg(long)]
     pub(super) take_over: bool,
-    /// Whether the operator has answered at a terminal that the restore only makes a copy.
-    #[arg(skip)]
-    pub(super) is_only_a_copy: bool,
     /// Take over although the old installation still makes changes. Those changes are lost
     #[arg(long, requires = "take_over")]
     pub(super) even_if_running: bool,
@@ -69,7 +72,7 @@ pub(crate) struct Args {
     pub(super) keep_credentials: bool,
     #[command(flatten)]
     pub(super) wrapping: WrappingArgs,
-    /// Restore although the wrapping key is lost. No server starts before `charter system recover-admin --after-leak`
+    /// Restore although the wrapping key is lost, without the names and secrets that it has encrypted. No server starts before `charter system recover-admin --after-leak`
     #[arg(long)]
     pub(super) lost_wrapping_key: bool,
     #[command(flatten)]
@@ -108,6 +111,7 @@ impl Args {
             until: self.until,
             trusted_hashes: self.trust_head.iter().filter_map(hash_of).collect(),
             ignores_signed_heads: self.trust_head.contains(&TrustHead::NoSignedHead),
+            lacks_wrapping_key: self.lost_wrapping_key,
             earlier: None,
         }
     }
@@ -139,6 +143,15 @@ impl Args {
     /// Whether the operator has chosen a backup, and not only an installation.
     pub(super) fn names_backup(&self) -> bool {
         self.file.as_ref().is_some_and(|file| file.to_string_lossy().parse::<LogId>().is_err())
+    }
+
+    /// Whether this is a trial of all that the place has, whose verdict must be that of the doctor.
+    pub(super) fn tries_whole_place(&self) -> bool {
+        self.trial.is_some() && !self.names_backup() && self.until.is_none() && self.keys.is_none()
+    }
+
+    pub(super) fn backup_place(&self) -> Outcome<Option<BackupPlace>> {
+        Ok(self.place.place(&self.store.location()?, &self.wrapping)?)
     }
 
     /// Returns the store that gets the backup.

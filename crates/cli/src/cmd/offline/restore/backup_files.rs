@@ -9,7 +9,7 @@ use crate::{
 use charter_events::LogId;
 use charter_replay_tools::{
     backup::{BackupError, BadFiles, Installation, KeptBackup, Place, Verified},
-    roll_forward::{Kept, Start, choose_backup},
+    roll_forward::{Kept, Start, choose_backup, start_of_segments},
 };
 use std::{fs::File, path::Path};
 
@@ -59,9 +59,10 @@ impl BackupFiles {
     }
 
     async fn at_path(app: &App, args: &Args, path: &Path) -> Outcome<Self> {
-        let (file, verified) = open_verified(app, path)?;
+        let (file, verified) = open_verified(app, path, &args.wrapping.keys()?)?;
+        require_wrapping_key(args, verified.encryption.require_key("the backup"))?;
         let mut backup = Self::new(Start { name: path.display().to_string(), file, verified });
-        let Some(place) = args.place.place(&args.store.location()?)?.map(|it| it.place()) else {
+        let Some(place) = args.backup_place()?.map(|it| it.place()) else {
             return Ok(backup);
         };
         match place.installation(backup.log_id()).await {
@@ -78,13 +79,17 @@ impl BackupFiles {
     }
 
     async fn from_place(app: &App, args: &Args, given: Option<&str>) -> Outcome<Self> {
-        let place = args.place.required_place(&args.store.location()?)?.place();
+        let place = args.place.required_place(&args.store.location()?, &args.wrapping)?.place();
         let installation = choose_installation(app, args, &place, given).await?;
+        // Without the key, each backup would be passed over, and the cause be named last.
+        require_wrapping_key(args, place.keys(installation.log_id).await.map(drop))?;
         let mut bad_files = BadFiles::default();
         let start = match installation.backups.iter().find(|backup| Some(backup.name.as_str()) == given) {
             Some(named) => {
-                let file = place.open_backup(named).await.map_err(|error| unreadable(&error))?;
-                verified_start(app, &named.name, file)?
+                let mut file = place.open_backup(named).await.map_err(|error| unreadable(&error))?;
+                require_wrapping_key(args, named.encryption.require_key("the backup"))?;
+                let verified = verify_open(app, &mut file, Path::new(&named.name), place.wrapping())?;
+                Start { name: named.name.clone(), file, verified }
             }
             None => {
                 let goal = args.goal();
@@ -93,12 +98,15 @@ impl BackupFiles {
                 });
                 match choosing.await.map_err(|error| unreadable(&error))? {
                     Some(start) => start,
-                    None => beginning_of_segments(app, &place, &installation).await.map_err(|failure| {
+                    None => beginning_of_segments(&place, &installation).await.map_err(|failure| {
                         bad_files.files.iter().map(|file| file.why.clone()).fold(failure, Failure::hint)
                     })?,
                 }
             }
         };
+        // A server may have merged segments while the backup was verified.
+        let installation =
+            place.installation(installation.log_id).await.map_err(|error| unreadable(&error))?;
         Ok(Self {
             is_from_place: true,
             bad_files,
@@ -135,9 +143,13 @@ fn name_in_place(argument: &Path) -> Option<String> {
     (is_name && !argument.exists()).then(|| name.to_owned())
 }
 
-fn verified_start(app: &App, name: &str, mut file: File) -> Outcome<Start> {
-    let verified = verify_open(app, &mut file, Path::new(name))?;
-    Ok(Start { name: name.to_owned(), file, verified })
+/// Fails only if a file needs another wrapping key. Its other faults are reported when it is used.
+fn require_wrapping_key(args: &Args, read: Result<(), BackupError>) -> Outcome<()> {
+    match read {
+        Err(error @ BackupError::OtherWrappingKey(_)) if !args.lost_wrapping_key => Err(unreadable(&error)
+            .hint("if the key is lost, `--lost-wrapping-key` restores the events without names and secrets")),
+        _ => Ok(()),
+    }
 }
 
 /// `given` is the name of a backup, or the id of a log.
@@ -173,22 +185,15 @@ async fn choose_installation(
     })
 }
 
-async fn beginning_of_segments(app: &App, place: &Place, installation: &Installation) -> Outcome<Start> {
-    let log_id = installation.log_id;
-    let Some(first_segment) = installation.segments.first() else {
-        return Err(Failure::error(format!(
-            "`{place}` has no intact backup of the current history that is old enough"
-        ))
-        .hint("`charter system backup ls` shows the backups"));
-    };
-    let secrets = place.secrets(log_id).await;
-    let secrets = secrets
-        .and_then(|found| found.ok_or_else(|| BackupError::Missing(place.secrets_file_address(log_id))));
-    let secrets = secrets.map_err(|error| {
-        unreadable(&error).hint("without a whole backup, only this file has the installation's keys")
+async fn beginning_of_segments(place: &Place, installation: &Installation) -> Outcome<Start> {
+    let start = start_of_segments(place, installation).await.map_err(|error| {
+        unreadable(&error)
+            .hint("without a whole backup, a restore needs the first segment and the secrets file")
     })?;
-    let file = place.first_backup(installation, &secrets).await.map_err(|error| unreadable(&error))?;
-    verified_start(app, &first_segment.name, file)
+    start.ok_or_else(|| {
+        Failure::error(format!("`{place}` has no intact backup of the current history that is old enough"))
+            .hint("`charter system backup ls` shows the backups")
+    })
 }
 
 pub(super) fn unreadable(error: &BackupError) -> Failure {

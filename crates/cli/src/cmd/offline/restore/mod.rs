@@ -10,6 +10,7 @@ mod evidence;
 mod lists;
 mod plan;
 mod questions;
+mod repetition;
 mod replaced_keys;
 mod report;
 mod signs_of_life;
@@ -26,6 +27,7 @@ use crate::{
 };
 use backup_files::BackupFiles;
 use charter_replay_tools::roll_forward::record_timeline;
+use charter_store::restored::remove_copy_mark;
 use plan::{Plan, Start};
 use report::Report;
 use signs_of_life::{Watch, still_running};
@@ -41,8 +43,7 @@ pub(crate) async fn run(app: &App, mut args: Args) -> Outcome {
     if earlier_run.is_none() {
         backup.require_keys(&args)?;
     }
-    let may_get_place = args.take_over || args.until.is_some() || !args.goal().trusted_hashes.is_empty();
-    let is_watched = may_get_place && args.trial.is_none() && !args.even_if_running && !app.is_preview();
+    let is_watched = args.take_over && !args.even_if_running && !app.is_preview();
     let watch = match is_watched {
         true => Some(Watch::begin(&args, &location, &backup).await),
         false => None,
@@ -56,23 +57,18 @@ pub(crate) async fn run(app: &App, mut args: Args) -> Outcome {
         return Ok(Exit::Done);
     }
     let take_over = TakeOver::prepare(app, &args, &plan)?;
-    let mut gets_place = wants_place(&args, &plan);
-    if let Some(watch) = watch.filter(|_| gets_place)
+    if let Some(watch) = watch
         && let Some(growth) = watch.growth(&args, &location, &backup).await
     {
-        if args.take_over {
-            return Err(still_running(&growth));
-        }
-        app.out.warn(&format!("The old installation still runs: {growth}. So this restore is only a copy."));
-        gets_place = false;
+        return Err(still_running(&growth));
     }
 
     let opened = target::open(app, &location, &args).await?;
     let written = async {
         opened.require_no_servers(now()).await?;
         plan.evidence.keep(&plan.recovery).context("keep the evidence in the data folder's `lost`")?;
-        if gets_place {
-            begin_timeline(app, &args, &backup, &plan).await?;
+        if args.take_over {
+            begin_timeline(app, &backup, &plan).await?;
         }
         let store = opened.store.as_ref();
         let head = match &plan.start {
@@ -83,6 +79,7 @@ pub(crate) async fn run(app: &App, mut args: Args) -> Outcome {
         };
         if take_over.is_some() {
             take_over::take_difference_away(store, &plan).await.map_err(unfinished)?;
+            remove_copy_mark(store).await?;
         }
         Ok::<_, Failure>(head)
     };
@@ -94,7 +91,7 @@ pub(crate) async fn run(app: &App, mut args: Args) -> Outcome {
 
     let report = Report { app, args: &args, location: &location, backup: &backup, plan: &plan, head };
     report.print()?;
-    report.warn_of_old_installation(gets_place);
+    report.warn_of_copy();
     if let Some(take_over) = take_over {
         take_over.run(app, &args, &location, &plan).await.map_err(unfinished)?;
     }
@@ -102,15 +99,9 @@ pub(crate) async fn run(app: &App, mut args: Args) -> Outcome {
     Ok(if plan.missing.is_empty() { Exit::Done } else { Exit::Denied })
 }
 
-/// Whether the backups' place shall follow the restored log. A plain restore may only make a copy, so it leaves the
-/// place alone. A restore that abandons events must keep a later restore from bringing those events back.
-fn wants_place(args: &Args, plan: &Plan) -> bool {
-    args.trial.is_none() && (args.take_over || (plan.recovery.is_deliberate && !args.is_only_a_copy))
-}
-
 /// The timeline comes before the store. Otherwise a crash could leave a restored store whose abandoned events a later
 /// restore would bring back.
-async fn begin_timeline(app: &App, args: &Args, backup: &BackupFiles, plan: &Plan) -> Outcome<()> {
+async fn begin_timeline(app: &App, backup: &BackupFiles, plan: &Plan) -> Outcome<()> {
     let Some(files) = &backup.place else { return Ok(()) };
     for path in plan.evidence.copy_to(files).await? {
         app.out.warn(&format!(
@@ -124,7 +115,7 @@ async fn begin_timeline(app: &App, args: &Args, backup: &BackupFiles, plan: &Pla
     };
     let recording = async {
         let timeline = record_timeline(&files.place, &plan.recovery, first_hash, now()).await?;
-        if args.take_over { files.place.record_take_over(&timeline).await } else { Ok(()) }
+        files.place.record_take_over(&timeline).await
     };
     recording.await.map_err(|error| {
         Failure::error(format!("the new timeline can't be recorded: {}", error_chain(&error)))

@@ -5,19 +5,22 @@ use super::{
     backup_files::{BackupFiles, unreadable},
     evidence::Evidence,
     lists::gains_of,
-    questions,
+    questions, repetition,
     sources::{Search, Searcher},
     target::EarlierRun,
 };
 use crate::{
     app::App,
-    cmd::shared::times::now,
+    cmd::shared::{
+        place_verdict::{keep_fitting_keys, missing_in_place},
+        times::now,
+    },
     exit::{Exit, Failure, Outcome, error_chain},
 };
-use charter_control::{KeyRing, decrypt_profile};
+use charter_control::KeyRing;
 use charter_policy::Policy;
 use charter_replay_tools::{
-    backup::Examiner,
+    left_out::Repetition,
     roll_forward::{
         Choices, ChosenSecrets, EarlierRestore, Goal, Judgements, Kept, Missing, Recovery, RecoveryError,
         RestoreRecord, TrustedHead, Witness,
@@ -33,6 +36,10 @@ pub(super) struct Plan {
     pub(super) secrets: ChosenSecrets,
     pub(super) start: Start,
     pub(super) judgements: Judgements,
+    /// What repeats the abandoned commands that the operator has chosen.
+    pub(super) repetition: Option<Repetition>,
+    /// Whether abandoned commands took access away, and the operator has not said which of them to repeat.
+    pub(super) has_open_choice: bool,
     pub(super) search: Search,
     pub(super) evidence: Evidence,
     /// The verdict: what the restore is known to lack.
@@ -72,10 +79,7 @@ impl Plan {
             ask_for_consent(app, args, &recovery)?;
             recovery = recovery.with_goal(&mut backup.file, &goal(args), now()).map_err(failure)?;
         }
-        let log_id = recovery.head.log_id;
-        recovery.keep_fitting_keys(|user, key, names| {
-            decrypt_profile(log_id, user, key, &names.sealed).is_some()
-        });
+        keep_fitting_keys(&mut recovery);
 
         let secrets = recovery.choose_secrets(args.kept())?;
         if !args.lost_wrapping_key {
@@ -84,26 +88,45 @@ impl Plan {
         if let Some(run) = earlier_run.as_ref().filter(|_| args.kept() == Kept::Credentials) {
             require_kept(run, &secrets)?;
         }
-        let start = match earlier_run {
+        let mut start = match earlier_run {
             Some(run) => Start::Earlier(Box::new(run)),
             None => {
                 let record = recovery.record(&secrets, app.reason().as_deref(), now());
-                Start::New(Box::new(record.map_err(|error| unreadable(&error))?))
+                let mut record = record.map_err(|error| unreadable(&error))?;
+                record.is_copy = !args.take_over;
+                Start::New(Box::new(record))
             }
         };
-        let judgements = recovery.judge(start.policy(), now())?;
+        let mut judgements = recovery.judge(start.policy(), now())?;
+        let repetition = repeat_chosen(app, args, &recovery, &judgements, &mut start)?;
+        if repetition.as_ref().is_some_and(|it| !it.commands.is_empty()) {
+            judgements = recovery.judge(start.policy(), now())?;
+        }
+        let has_open_choice = repetition.is_none() && judgements.abandoned_revocations().next().is_some();
         let choices = Choices {
             is_trial: args.trial.is_some(),
+            has_open_choice,
+            lacks_repetition: repetition.as_ref().is_some_and(Repetition::needs_operator),
             passes_newer_backup: search.newer_backup.is_some(),
             has_only_backup_file: backup.place.is_none(),
             ignores_signed_heads: args.goal().ignores_signed_heads,
             takes_over: args.take_over,
         };
-        let mut missing = recovery.missing(&secrets, &judgements, choices);
-        if missing.is_empty() {
-            missing = faults_of_tried_place(args, backup).await?;
-        }
-        Ok(Self { recovery, secrets, start, judgements, search, evidence, missing })
+        let missing = match backup.place.as_ref().filter(|_| args.tries_whole_place()) {
+            Some(files) => missing_in_place(&files.place, &recovery).await.map_err(failure)?,
+            None => recovery.missing(&secrets, &judgements, choices),
+        };
+        Ok(Self {
+            recovery,
+            secrets,
+            start,
+            judgements,
+            repetition,
+            has_open_choice,
+            search,
+            evidence,
+            missing,
+        })
     }
 
     /// Whether the stream ends with a message that the restored log does not have.
@@ -160,13 +183,35 @@ fn ask_for_consent(app: &App, args: &mut Args, recovery: &Recovery) -> Outcome<(
     Ok(())
 }
 
-/// A trial of the whole place also fails by whatever the doctor and the servers would report.
-async fn faults_of_tried_place(args: &Args, backup: &BackupFiles) -> Outcome<Vec<Missing>> {
-    let tries_place =
-        args.trial.is_some() && !args.names_backup() && args.until.is_none() && args.keys.is_none();
-    let Some(files) = backup.place.as_ref().filter(|_| tries_place) else { return Ok(Vec::new()) };
-    let restorable = Examiner::default().examine(&files.place, backup.log_id(), now()).await;
-    Ok(restorable.map_err(|error| unreadable(&error))?.faults().into_iter().map(Missing::File).collect())
+/// Adds the commands that repeat the operator's choice to the record of the restore. A preview and a trial need no
+/// choice, and an earlier run has made it.
+fn repeat_chosen(
+    app: &App,
+    args: &Args,
+    recovery: &Recovery,
+    judgements: &Judgements,
+    start: &mut Start,
+) -> Outcome<Option<Repetition>> {
+    let is_final = matches!(start, Start::New(_)) && !app.is_preview() && args.trial.is_none();
+    let choice = match &args.repeat {
+        Some(choice) => choice.clone(),
+        None if is_final && judgements.abandoned_revocations().next().is_some() => {
+            repetition::ask(app, args, recovery, judgements)?
+        }
+        None => return Ok(None),
+    };
+    let repetition = recovery.repeat(&choice.among(judgements)?, start.policy(), now())?;
+    match start {
+        Start::New(record) => {
+            record.repeat(&repetition, recovery.head).map_err(|error| unreadable(&error))?
+        }
+        Start::Earlier(_) if repetition.commands.is_empty() => {}
+        Start::Earlier(_) => {
+            let refusal = "nothing was changed: the earlier run has not repeated all these commands";
+            return Err(Failure::new(Exit::Conflict, refusal).hint("restore into an empty store"));
+        }
+    }
+    Ok(Some(repetition))
 }
 
 /// Only the first run writes secrets. A server on that store would replace the secrets file, which has their last copy.

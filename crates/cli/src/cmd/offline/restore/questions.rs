@@ -22,7 +22,6 @@ pub(super) fn complete_args(app: &App, args: &mut Args, has_key_file: bool) -> O
     if !args.take_over {
         let question = "Shall this restore replace the old installation, and stop its servers? Otherwise it makes a copy.";
         args.take_over = agrees(app, question)?;
-        args.is_only_a_copy = !args.take_over;
     }
     if args.kept() != Kept::Nothing || args.admin.is_some() {
         return Ok(());

@@ -217,11 +217,11 @@ async fn read_keys(
     writes_keys: bool,
 ) -> Outcome<()> {
     if let Some(path) = &args.keys {
-        let added = sources.add_key_file(read_keys_file(path)?);
+        let added = sources.add_key_file(read_keys_file(path, &args.wrapping.keys()?)?);
         return added.map_err(|error| Failure::new(Exit::Conflict, error_chain(&error)));
     }
     let Some(files) = backup.place.as_ref().filter(|_| backup.is_from_place) else { return Ok(()) };
-    match sources.read_key_file(&files.place).await {
+    match sources.read_key_file(&files.place, &args.goal()).await {
         Err(error) if writes_keys => Err(unreadable(&error)
             .hint("name the key file with `--keys`")
             .hint("if it is lost, give the backup as a path: users then have no names")),

@@ -14,6 +14,7 @@ use crate::{
 };
 use charter_control::{Backups, Config, ControlPlane, KeyFileStatus, PASSWORD_CHARS_MIN, SecretText};
 use charter_events::{LogId, Offset};
+use charter_replay_tools::backup::BackupError;
 use charter_server::{
     backup::{BackupPlace, REPLACEMENT_CHECKED_EVERY},
     store::{Access, StoreLocation},
@@ -45,12 +46,17 @@ impl TakeOver {
                 .hint("it may have later events; if it is lost too, add `--nats-url none`"));
             }
         }
+        // The take-over may write a key file, and the servers would not start without the choice either.
+        let location = args.store.location()?;
+        if args.place.leaves_data_folder(&location) {
+            args.place.place_to_write(&location, &args.wrapping)?;
+        }
         let password = args.admin.as_ref().map(|_| app.password(false, true)).transpose()?;
         if password.as_ref().is_some_and(|password| password.expose().chars().count() < PASSWORD_CHARS_MIN) {
             return Err(Failure::usage(format!("a password needs at least {PASSWORD_CHARS_MIN} characters")));
         }
         let password = password.map(|password| SecretText::new(password.into_inner()));
-        Ok(Some(Self { password, place: args.place.place(&args.store.location()?)? }))
+        Ok(Some(Self { password, place: args.backup_place()? }))
     }
 
     pub(super) async fn run(
@@ -133,9 +139,11 @@ async fn delete_streams(app: &App, args: &Args, stream: &Stream, log_id: LogId) 
 
 /// A server takes no backup while the key file is of another history, or has keys that its store lacks.
 async fn replace_key_file(app: &App, place: &BackupPlace, store: &Arc<dyn Store>) -> Result<(), BoxError> {
-    if place.key_file_status(Arc::clone(store)).await?
-        != (KeyFileStatus::ThisInstallation { missing: Vec::new() })
-    {
+    let is_own = match place.key_file_status(Arc::clone(store)).await {
+        Err(error) if matches!(error.downcast_ref(), Some(BackupError::OtherWrappingKey(_))) => false,
+        status => status? == KeyFileStatus::ThisInstallation { missing: Vec::new() },
+    };
+    if !is_own {
         let old_file = place.set_key_file_aside(store.as_ref(), now()).await?;
         app.out.warn(&format!(
             "The old key file is now `{old_file}`. It keeps the keys of users who are erased later, so \

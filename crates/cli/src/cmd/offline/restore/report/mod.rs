@@ -1,6 +1,6 @@
 //! Says what a restore did or would do, and what is left for the operator.
 
-mod abandoned;
+pub(super) mod abandoned;
 mod access;
 mod later_events;
 mod secrets;
@@ -59,7 +59,7 @@ impl Report<'_> {
         }
         self.warn_of_unknown_changes();
         let paragraphs =
-            || [vec![self.headline()], self.access_paragraphs(), abandoned::paragraphs(&abandoned)];
+            || [vec![self.headline()], self.access_paragraphs(), self.abandoned_paragraphs(&abandoned)];
         self.app.out.value(&value, || paragraphs().concat().join("\n"))?;
         self.warn_of_missing_secrets()?;
         if self.args.trial.is_none() {

@@ -19,7 +19,9 @@ impl Report<'_> {
             }
         };
         let missing: Vec<Value> = self.plan.missing.iter().map(row).collect();
-        Ok(json!({"complete": missing.is_empty(), "missing": missing, "next": self.next_step()?}))
+        Ok(
+            json!({"complete": missing.is_empty(), "missing": missing, "records_until": self.plan.recovery.records_until(), "next": self.next_step()?}),
+        )
     }
 
     pub(in crate::cmd::offline::restore) fn print_verdict(&self) -> Outcome<()> {
@@ -30,17 +32,26 @@ impl Report<'_> {
         };
         let head = self.plan.recovery.head;
         let reach = format!("The log reaches event {}, of {}", head.offset, head.recorded_at);
-        let next = format!("Next: {}", self.next_step()?);
+        let records = match self.plan.recovery.records_until() {
+            Some(time) => {
+                format!("Sign-ins and recorded decisions are restored as of {time}, and later ones are lost.")
+            }
+            None => {
+                "All sign-ins and recorded decisions are lost, because no whole backup with them was used."
+                    .to_owned()
+            }
+        };
+        let next = format!("{records}\nNext: {}", self.next_step()?);
         if self.plan.missing.is_empty() {
             let is_all = self.plan.recovery.leaves_nothing_out() && self.plan.search.newer_backup.is_none();
-            let chosen = if is_all || self.args.trial.is_some() {
-                ""
-            } else {
-                " apart from the later events that you chose to leave out"
+            let chosen = match (is_all, self.args.tries_whole_place()) {
+                (true, _) => "",
+                (false, true) => " apart from the later events that a server has backed up meanwhile",
+                (false, false) => " apart from the later events that you chose to leave out",
             };
-            self.app
-                .out
-                .note(&format!("{subject} complete. {reach}, and nothing known is missing{chosen}.\n{next}"));
+            self.app.out.note(&format!(
+                "{subject} complete. {reach}, and no known event or secret is missing{chosen}.\n{next}"
+            ));
         } else {
             let missing: Vec<String> = self.plan.missing.iter().map(Missing::to_string).collect();
             self.app
@@ -56,7 +67,11 @@ impl Report<'_> {
             let unconfirmed = recovery.by_signed_head.as_ref().filter(|_| recovery.needs_consent);
             let consent =
                 unconfirmed.map(|advance| format!(" and with `--trust-head {}`", advance.head.hash));
-            return Ok(format!("run the command without `--preview`{}.", consent.unwrap_or_default()));
+            let choice = if self.plan.has_open_choice { " and with `--repeat`" } else { "" };
+            return Ok(format!(
+                "run the command without `--preview`{}{choice}.",
+                consent.unwrap_or_default()
+            ));
         }
         if self.args.trial.is_some() {
             let mending = if self.plan.missing.is_empty() {

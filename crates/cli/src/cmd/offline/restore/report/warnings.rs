@@ -11,7 +11,6 @@ use crate::{
     },
     output::text_of,
 };
-use charter_store::RecordKind;
 
 impl Report<'_> {
     pub(super) fn warn_of_unknown_changes(&self) {
@@ -86,7 +85,7 @@ impl Report<'_> {
         if !self.takes_over() && judgements.unproven.commands().next().is_some() {
             out.warn("The restored log gives access back until you use `--take-over`. Read its changes first: every publisher on the stream can forge events.");
         }
-        if self.args.until.is_some() && self.backup.place.is_none() {
+        if self.args.until.is_some() && self.args.take_over && self.backup.place.is_none() {
             out.warn("No timeline is recorded, because `--backups` names no place with these backups. A later restore may bring the abandoned events back.");
         }
         if remainder.has_evidence() && !self.app.is_preview() {
@@ -97,18 +96,14 @@ impl Report<'_> {
         }
     }
 
-    /// Without a take-over, nothing stops the old installation. `has_place` says which of the two the backups follow.
-    pub(in crate::cmd::offline::restore) fn warn_of_old_installation(&self, has_place: bool) {
-        if self.args.take_over || self.args.trial.is_some() || self.backup.place.is_none() {
-            return;
+    pub(in crate::cmd::offline::restore) fn warn_of_copy(&self) {
+        if !self.args.take_over && self.args.trial.is_none() {
+            self.app.out.warn(
+                "This store is only a copy, and nothing has stopped the old installation. The copy writes no backup outside its \
+                 data folder, publishes nothing on NATS, and sends no e-mail or webhook. To replace the old installation, run \
+                 the command again with `--take-over`.",
+            );
         }
-        self.app.out.warn(if has_place {
-            "The backups now follow this store, so the old installation is no longer backed up. Nothing has stopped its \
-             servers: stop them, or run the command again with `--take-over`."
-        } else {
-            "Nothing has stopped the old installation. While it runs, start this copy only with other backups and without \
-             NATS. To replace the old installation, run the command again with `--take-over`."
-        });
     }
 
     fn warn_of_signed_head(&self) {
@@ -137,15 +132,6 @@ impl Report<'_> {
             out.warn(&format!(
                 "A backup has no data of modules. Before you start a server, put your copy at `{folder}`, or at the \
                  same place below its `--module-folder`. The module stays stopped without it."
-            ));
-        }
-        let kinds = [(RecordKind::Decisions, "recorded decisions"), (RecordKind::SignIn, "sign-ins")];
-        let lacking = kinds.into_iter().filter(|(kind, _)| !self.backup.verified.record_kinds.contains(kind));
-        let names: Vec<&str> = lacking.map(|(_, name)| name).collect();
-        if !names.is_empty() {
-            out.note(&format!(
-                "This backup has no {}. `--backup-include` adds them to later backups.",
-                names.join(" and no ")
             ));
         }
     }

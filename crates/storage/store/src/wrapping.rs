@@ -1,10 +1,10 @@
-//! The keys that are kept outside the store, and encrypt those in it.
+//! The keys that are kept outside the store, and encrypt the keys in the store and the secrets in its backups.
 
+use crate::Key32;
 use chacha20poly1305::{
     KeyInit, XChaCha20Poly1305, XNonce,
     aead::{Aead, Payload},
 };
-use charter_store::Key32;
 use std::str::FromStr;
 use zeroize::Zeroizing;
 
@@ -15,7 +15,7 @@ const NONCE_BYTES: usize = 24;
 #[error("it must have one key on each line, as 64 hexadecimal digits")]
 pub struct InvalidWrappingKeys;
 
-/// The first key wraps new keys, and any of them unwraps. With none, keys are stored as they are.
+/// The first key wraps new secrets, and any of them unwraps. With none, secrets are stored as they are.
 #[derive(Debug, Clone, Default)]
 pub struct WrappingKeys(Vec<Key32>);
 
@@ -34,28 +34,34 @@ impl FromStr for WrappingKeys {
 }
 
 impl WrappingKeys {
-    /// Whether new keys are wrapped.
+    /// Returns the content of a file with one new key. `None` without random numbers.
+    pub fn new_file() -> Option<Zeroizing<String>> {
+        let mut key = Zeroizing::new([0; 32]);
+        getrandom::fill(key.as_mut_slice()).ok()?;
+        Some(Zeroizing::new(hex::encode(key.as_slice()) + "\n"))
+    }
+
+    /// Whether new secrets are wrapped.
     pub const fn wraps(&self) -> bool {
         !self.0.is_empty()
     }
 
-    /// Returns a nonce and the encrypted key, which unwraps only with the same `place`. `None` without a wrapping key,
-    /// or without random numbers.
-    pub(super) fn wrap(&self, key: &Key32, place: &[u8]) -> Option<Vec<u8>> {
+    /// Returns a nonce and the encrypted secret, which unwraps only with the same `purpose`. `None` without a wrapping
+    /// key, or without random numbers.
+    pub fn wrap(&self, secret: &[u8], purpose: &[u8]) -> Option<Vec<u8>> {
         let mut nonce = [0; NONCE_BYTES];
         getrandom::fill(&mut nonce).ok()?;
-        let payload = Payload { msg: key.expose(), aad: place };
+        let payload = Payload { msg: secret, aad: purpose };
         let encrypted = cipher(self.0.first()?).encrypt(&XNonce::from(nonce), payload).ok()?;
         Some([nonce.as_slice(), &encrypted].concat())
     }
 
-    /// Returns `None` if none of these keys has wrapped it.
-    pub(super) fn unwrapped(&self, wrapped: &[u8], place: &[u8]) -> Option<Key32> {
+    /// Returns `None` if none of these keys has wrapped the secret.
+    pub fn unwrapped(&self, wrapped: &[u8], purpose: &[u8]) -> Option<Zeroizing<Vec<u8>>> {
         let (nonce, encrypted) = wrapped.split_first_chunk::<NONCE_BYTES>()?;
         self.0.iter().find_map(|wrapping| {
-            let payload = Payload { msg: encrypted, aad: place };
-            let plain = Zeroizing::new(cipher(wrapping).decrypt(&XNonce::from(*nonce), payload).ok()?);
-            plain.as_slice().try_into().ok().map(Key32::new)
+            let payload = Payload { msg: encrypted, aad: purpose };
+            cipher(wrapping).decrypt(&XNonce::from(*nonce), payload).ok().map(Zeroizing::new)
         })
     }
 }
@@ -73,10 +79,10 @@ mod tests {
     }
 
     #[test]
-    fn key_unwraps_only_in_its_place_and_with_the_key_that_wrapped_it() {
-        let wrapped = keys(&["a", "b"]).wrap(&Key32::new([7; 32]), b"here").unwrap();
+    fn secret_unwraps_only_for_its_purpose_and_with_the_key_that_wrapped_it() {
+        let wrapped = keys(&["a", "b"]).wrap(&[7; 32], b"here").unwrap();
 
-        assert_eq!(keys(&["c", "a"]).unwrapped(&wrapped, b"here").unwrap().expose(), &[7; 32]);
+        assert_eq!(keys(&["c", "a"]).unwrapped(&wrapped, b"here").unwrap().as_slice(), [7; 32]);
         assert!(keys(&["a"]).unwrapped(&wrapped, b"there").is_none());
         assert!(keys(&["b"]).unwrapped(&wrapped, b"here").is_none());
         assert!(WrappingKeys::default().unwrapped(&wrapped, b"here").is_none());
