@@ -15,6 +15,7 @@ SIDECAR: Json = yaml.safe_load("""
 SERVERS: Json = SIDECAR | yaml.safe_load("""
     replicas: 2
     tls: {secret: tls}
+    settings: {backups: /backups, wrapping_key_file: /vault/wrapping.key}
     env:
       - {name: PASSWORD, valueFrom: {secretKeyRef: {name: database, key: password}}}
       - {name: CHARTER_DATABASE_URL, value: "postgres://charter:$(PASSWORD)@127.0.0.1/charter"}""")

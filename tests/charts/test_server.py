@@ -4,6 +4,7 @@ import json
 import os
 import signal
 import socket
+import subprocess
 from urllib.parse import urlsplit
 
 import pytest
@@ -32,7 +33,8 @@ def test_server_on_sqlite_drains_and_keeps_its_data_through_maintenance(node: No
     assert installation.accepts_code_of(server)
     assert installation.answers_checks(server)
     backup = node.folder / "copy.backup"
-    backup.write_text(server.exec(f"cat {installation.charter(server, 'system backup -o name')}") + "\n")
+    cat = server.confined(["cat", installation.charter(server, "system backup -o name")])
+    backup.write_bytes(subprocess.run(cat, check=True, capture_output=True).stdout)
     installation.charter(server, f"system backup verify {backup}")
 
     server.send(signal.SIGTERM)
@@ -59,7 +61,8 @@ def test_replicas_on_postgresql_and_nats_answer_through_an_upgrade(node: Node) -
     for secret, variable in {"database": "DATABASE", "owner": "MIGRATION", "nats": "NATS"}.items():
         node.cluster.create_secret("replicas", f"charter-{secret}", {"url": os.environ[f"CHARTER_{variable}_URL"]})
     values = values_in_manual("several-servers.yaml")
-    values["settings"] |= {"no_modules": False, "shutdown_delay": 0}
+    node.cluster.create_secret("replicas", values["filesSecret"], {"wrapping.key": os.urandom(32).hex()})
+    values["settings"] |= {"no_modules": False, "shutdown_delay": 0, "backups": "/tmp/backups"}
     values["agents"] = {"enabled": True}
     values["gateways"] = {"routes": {"routes": [{"request": "GET /", "allow": "anyone"}]}}
     values["networkPolicy"] = {"egress": [{"ports": [{"port": 5432}, {"port": 4222}]}]}

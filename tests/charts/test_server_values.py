@@ -15,6 +15,9 @@ REFUSED = {
     "{replicas: 2}": "an installation of its own",
     "{replicas: 2, postgresql: {secret: a}, persistence: {existingClaim: a}}": "can't share a data folder",
     "{postgresql: {owner: {secret: a}}}": "set postgresql.secret too",
+    "{postgresql: {secret: a}}": "set settings.backups",
+    "{postgresql: {secret: a}, settings: {backups: 's3://a'}}": "set settings.wrapping_key_file",
+    "{settings: {backup_keys: /keys/charter}}": "set settings.wrapping_key_file",
     "{tls: {secret: ''}}": "unencrypted",
     "{settings: {allow_plaintext: true}}": "speaks only TLS",
     "{ingress: {enabled: true}}": "settings.public_url",
@@ -58,7 +61,8 @@ def test_settings_keep_their_types_in_the_configuration_file() -> None:
 def test_pod_gets_the_claim_the_files_and_the_addresses_that_values_name() -> None:
     values = yaml.safe_load("""
         {persistence: {existingClaim: mine}, filesSecret: files, authoritiesConfigMap: ours, postgresql: {secret: a},
-         volumes: [{name: more, emptyDir: {}}], volumeMounts: [{name: more, mountPath: /more}], ipv6: true}""")
+         volumes: [{name: more, emptyDir: {}}], volumeMounts: [{name: more, mountPath: /more}], ipv6: true,
+         settings: {backups: none}}""")
     servers = only("StatefulSet", render(SERVER_CHART, TLS | values))["spec"]
     pod = servers["template"]["spec"]
     [container] = pod["containers"]

@@ -19,6 +19,10 @@ settings:
   no_modules: true
   # Services and ingress controllers still send requests for a moment after a pod is told to stop.
   shutdown_delay: 5
+  # With PostgreSQL you must say where backups are kept, or write `none`. With SQLite they are on the server's volume.
+  # backups: s3://backups/charter
+  # Backups outside the server's volume need a key from `filesSecret`, or `none`.
+  # wrapping_key_file: /etc/charter/secrets/wrapping.key
 
 # Each of these names a Secret whose key `key` has a URL. The store is SQLite, unless you set `postgresql.secret`, or
 # CHARTER_DATABASE_URL in `env`.

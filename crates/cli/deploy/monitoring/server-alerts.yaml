@@ -152,7 +152,7 @@ groups:
         for: 1h
         labels: {severity: warning}
         annotations:
-          summary: "The place of the backups has no backup of this installation: set `backup_every`"
+          summary: "The place of the backups has no backup of this installation"
       - alert: CharterBackupOld
         expr: time() - max by (cluster, namespace, job) (charter_last_backup_timestamp_seconds != 0) > 2 * 86400
         labels: {severity: warning}

@@ -17,6 +17,21 @@
   {{- fail "postgresql.owner.secret is only for migrations: set postgresql.secret too" }}
 {{- end }}
 
+{{- $variables := dict }}
+{{- range .Values.env }}
+  {{- $variables = set $variables .name true }}
+{{- end }}
+{{- if and (include "charter.hasDatabase" .) (not (or $settings.backups $variables.CHARTER_BACKUPS)) }}
+  {{- fail "with PostgreSQL, set settings.backups to a bucket, or to `none` if you take backups in another way" }}
+{{- end }}
+{{- if not (or $settings.wrapping_key_file $variables.CHARTER_WRAPPING_KEY_FILE) }}
+  {{- range $key, $place := pick $settings "backups" "backup_keys" }}
+    {{- if not (or (eq $place "none") (hasPrefix "/var/lib/charter/data/" $place)) }}
+      {{- fail (printf "settings.%s gets names and keys: set settings.wrapping_key_file to a file of filesSecret, or to `none`" $key) }}
+    {{- end }}
+  {{- end }}
+{{- end }}
+
 {{- if not (or .Values.tls.secret $settings.allow_plaintext) }}
   {{- fail "passwords would cross the network unencrypted: set tls.secret, or settings.allow_plaintext: true" }}
 {{- end }}

@@ -44,6 +44,11 @@ spec:
             {{- if .Values.postgresql.owner.secret }}
             - {name: CHARTER_MIGRATION_URL, valueFrom: {{ include "charter.fromSecret" .Values.postgresql.owner }}}
             {{- end }}
+            {{- /* With these settings, the Job finds out whether the new servers would start. */}}
+            - {name: CHARTER_DATA, value: /var/lib/charter/data}
+            {{- range $key, $value := pick .Values.settings "backups" "backup_keys" "wrapping_key_file" }}
+            - {name: CHARTER_{{ upper $key }}, value: {{ quote $value }}}
+            {{- end }}
             {{- range .Values.env }}
             - {{ toJson . }}
             {{- end }}
