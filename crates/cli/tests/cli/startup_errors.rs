@@ -1,7 +1,7 @@
 //! An error at the start of a server is one line that names what to change, and shows no secret.
 
 use crate::{
-    databases::database_variables,
+    databases::{NO_BACKUPS, database_variables},
     support::{Home, RunResult},
 };
 use charter_test_services::{Database, Nats, NatsSettings};
@@ -31,7 +31,7 @@ fn unusable_database_is_one_line() {
         (database.server_url.clone(), "run `charter system migrate` first"),
     ] {
         for verb in ["serve --listen 127.0.0.1:0 --log warn", "system doctor", "system verify"] {
-            fails_in_one_line(&home.run_in(&[("CHARTER_DATABASE_URL", &url)], verb), message);
+            fails_in_one_line(&home.run_in(&[("CHARTER_DATABASE_URL", &url), NO_BACKUPS], verb), message);
         }
     }
 }
@@ -61,9 +61,9 @@ fn missing_privilege_is_named() {
     let database = Database::fresh("cli").unwrap();
     home.run_in(&database_variables(&database), "system migrate").done();
     database.sql(&format!("REVOKE INSERT ON log.events FROM {}", database.server_role)).unwrap();
-    let ran = home.run_in(&[("CHARTER_DATABASE_URL", &database.server_url)], "serve --listen 127.0.0.1:0");
+    let ran = home.run_in(&[("CHARTER_DATABASE_URL", &database.server_url), NO_BACKUPS], "serve --listen 127.0.0.1:0");
     fails_in_one_line(&ran, "INSERT");
-    let doctor = home.run_in(&[("CHARTER_DATABASE_URL", &database.server_url)], "system doctor");
+    let doctor = home.run_in(&[("CHARTER_DATABASE_URL", &database.server_url), NO_BACKUPS], "system doctor");
     doctor.fails(1, "1 of ");
     assert!(doctor.stdout.contains("WRONG") && doctor.stdout.contains("INSERT"), "{doctor:?}");
 }
