@@ -20,7 +20,8 @@ const FILE_BYTES_MAX: u64 = 4_096;
 #[derive(Debug, Clone, clap::Args)]
 pub struct WrappingArgs {
     /// File with the key that encrypts the secrets in backups and the installation's keys, as `charter system keys
-    /// create-wrapping-key` makes it. Further lines are earlier keys, which only decrypt. `none` leaves them unencrypted
+    /// create-wrapping-key` makes it. Further lines are earlier keys, which only decrypt. `none` leaves them
+    /// unencrypted
     #[arg(long, env = "CHARTER_WRAPPING_KEY_FILE", value_name = "FILE", value_parser = path_or_empty())]
     pub(crate) wrapping_key_file: Option<PathBuf>,
 }

@@ -86,7 +86,8 @@ async fn restored_log_is_reported_as_fork_of_the_stream(first: Installation) {
             text(&keys),
             "--reason",
             "drill",
-            "--trust-head",
+            "--take-over",
+            "--nats-url",
             "none",
         ])
         .unwrap();
@@ -94,8 +95,6 @@ async fn restored_log_is_reported_as_fork_of_the_stream(first: Installation) {
     second.run_ok(&["system", "recover-admin", "--username", ADMIN]).unwrap();
     let again = second.run(&["system", "restore", text(&file)]).unwrap();
     assert_eq!(again.status.code(), Some(5), "{again:?}");
-    // A copy would not look at the stream, and a take-over would delete it.
-    second.run_ok(&["system", "backup", "take-back", "--yes"]).unwrap();
     let server = Server::start_unready(&second).await.unwrap();
 
     let anonymous = Caller::new(&server.url, None);
@@ -216,8 +215,9 @@ fn restore_log_only(installation: &Installation, saved: &Path) {
             std::fs::copy(installation.data_folder(0).join("head.json"), second.join("head.json")).unwrap();
             installation.database().unwrap().sql("DROP SCHEMA log CASCADE").unwrap();
             installation.run_ok(&["system", "migrate"]).unwrap();
-            let restored =
-                installation.run(&["system", "restore", text(saved), "--take-over", "--reason", "drill"]).unwrap();
+            let restored = installation
+                .run(&["system", "restore", text(saved), "--take-over", "--reason", "drill"])
+                .unwrap();
             assert_eq!(
                 restored.status.code(),
                 Some(3),

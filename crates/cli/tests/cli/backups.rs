@@ -96,7 +96,11 @@ fn database_backup_restores_into_another_database() {
     let data = tempfile::tempdir().unwrap();
     let server = start_filled_server(data.path(), &database_variables(&from));
     home.run_in(&database_variables(&from), "system backup --offline").fails(2, "use `--backups FOLDER`");
-    home.run_in(&database_variables(&from), "system backup --offline --backups kept --wrapping-key-file none").done();
+    home.run_in(
+        &database_variables(&from),
+        "system backup --offline --backups kept --wrapping-key-file none",
+    )
+    .done();
     let file = only_file(&home.path("kept"), "backup");
     let keys = only_file(&home.path("kept"), "keys");
     let file = file.display();

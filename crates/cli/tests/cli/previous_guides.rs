@@ -22,7 +22,8 @@ fn members(output: &str) -> BTreeSet<&str> {
 fn fault_of(example: &Example, output: &str, steps: &[UpgradeStep]) -> Option<String> {
     let command = &example.command;
     if exit_codes(&example.output) != exit_codes(output) {
-        return Some(format!("`{command}` ends with another exit code:\n{output}"));
+        let is_named = steps.iter().any(|step| step.changes(command));
+        return (!is_named).then(|| format!("`{command}` ends with another exit code:\n{output}"));
     }
     let printed = members(output);
     let is_lacking =

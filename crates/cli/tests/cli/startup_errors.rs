@@ -61,7 +61,8 @@ fn missing_privilege_is_named() {
     let database = Database::fresh("cli").unwrap();
     home.run_in(&database_variables(&database), "system migrate").done();
     database.sql(&format!("REVOKE INSERT ON log.events FROM {}", database.server_role)).unwrap();
-    let ran = home.run_in(&[("CHARTER_DATABASE_URL", &database.server_url), NO_BACKUPS], "serve --listen 127.0.0.1:0");
+    let ran = home
+        .run_in(&[("CHARTER_DATABASE_URL", &database.server_url), NO_BACKUPS], "serve --listen 127.0.0.1:0");
     fails_in_one_line(&ran, "INSERT");
     let doctor = home.run_in(&[("CHARTER_DATABASE_URL", &database.server_url), NO_BACKUPS], "system doctor");
     doctor.fails(1, "1 of ");

@@ -17,7 +17,10 @@ fn stream_contains_whole_log_after_shutdown() {
     }
     assert_eq!(server.stop("-TERM"), 0);
     let home = Home::new();
-    let doctor = home.run_in(&variables, &format!("system doctor --backup-every none -o json --data {}", data.path().display()));
+    let doctor = home.run_in(
+        &variables,
+        &format!("system doctor --backup-every none -o json --data {}", data.path().display()),
+    );
     let rows = doctor.done().json();
     let stream = rows.as_array().unwrap().iter().find(|row| row["check"] == "stream").unwrap().clone();
     assert!(stream["detail"].as_str().unwrap().contains(": 1 to "), "{stream}");

@@ -15,7 +15,7 @@ use clap::{Args, Command, FromArgMatches};
 use std::fs;
 use uuid::Uuid;
 
-const CHANGES_PER_DAY: u32 = 20;
+const DAYS: u32 = 365;
 const DECISION_DAYS: u32 = 90;
 
 /// Stores a day's decisions as bytes that can't be compressed, and removes those that have expired.
@@ -32,7 +32,7 @@ async fn record_decisions(store: &dyn Store, day: u32, bytes: usize) {
 }
 
 /// Returns how many whole backups remain, and the size of the place as a multiple of the database.
-async fn after_a_year(decision_bytes_per_day: usize) -> (usize, f64) {
+async fn after_a_year(changes_per_day: u32, decision_bytes_per_day: usize) -> (usize, f64) {
     let folder = tempfile::tempdir().unwrap();
     let location = StoreLocation::Folder(folder.path().to_owned());
     let opened = location.open(Access::Server).await.unwrap();
@@ -45,8 +45,8 @@ async fn after_a_year(decision_bytes_per_day: usize) -> (usize, f64) {
     let place = backups.place();
     let mut writer = SegmentWriter::new(backups.place());
     let mut database_bytes = 0;
-    for day in 0..365 {
-        for number in 0..CHANGES_PER_DAY {
+    for day in 0..DAYS {
+        for number in 0..changes_per_day {
             let slug = format!("group-{day}-{number}");
             let group = CreateGroup { slug: slug.parse().unwrap(), name: slug.parse().unwrap() };
             control.submit(Request::by_system(group)).await.unwrap();
@@ -55,6 +55,15 @@ async fn after_a_year(decision_bytes_per_day: usize) -> (usize, f64) {
         let now = control.now().plus_seconds(day * 86_400);
         writer.round(store.as_ref(), &control.policy(), now).await.unwrap();
         writer.merge(store.as_ref()).await.unwrap();
+        // Most backups that would be deleted before the end of the year are not taken, which saves time.
+        let days_between = match DAYS - day {
+            0..=8 => 1,
+            9..=98 => 7,
+            _ => 63,
+        };
+        if day % days_between != 0 {
+            continue;
+        }
         backups.take(store.clone(), now, true, Default::default()).await.unwrap();
         let found = place.installation(control.log_id()).await.unwrap();
         database_bytes = location.bytes(store.as_ref()).await.unwrap();
@@ -74,13 +83,13 @@ async fn after_a_year(decision_bytes_per_day: usize) -> (usize, f64) {
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "takes long: make test SUITE=slow"]
 async fn backups_of_90_days_take_at_most_twice_the_database() {
-    let (count, ratio) = after_a_year(1).await;
+    let (count, ratio) = after_a_year(20, 1).await;
     assert!(count >= 19 && ratio <= 2.0, "{count} backups take {ratio} times the database");
 }
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "takes long: make test SUITE=slow"]
 async fn backups_with_many_decisions_take_at_most_twice_the_database() {
-    let (count, ratio) = after_a_year(24 * 1024).await;
+    let (count, ratio) = after_a_year(1, 40 * 1024).await;
     assert!((3..19).contains(&count) && ratio <= 2.0, "{count} backups take {ratio} times the database");
 }

@@ -1,5 +1,5 @@
-//! Goes through a body whose syntax was checked. Only brackets and separators are recognised here, and `serde_json` reads
-//! each text and number.
+//! Goes through a body whose syntax was checked. Only brackets and separators are recognised here, and `serde_json`
+//! reads each text and number.
 
 use serde::{Deserialize, Deserializer, de::Visitor};
 use std::{borrow::Cow, fmt};

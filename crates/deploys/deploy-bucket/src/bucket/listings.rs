@@ -1,5 +1,5 @@
-//! Removes the objects from a listing whose keys `object_store` can't represent, such as `a//b`. It would fail the whole
-//! listing for one such key. Charter never writes such a key, so the object is another program's.
+//! Removes the objects from a listing whose keys `object_store` can't represent, such as `a//b`. It would fail the
+//! whole listing for one such key. Charter never writes such a key, so the object is another program's.
 
 use object_store::{client::HttpRequest, path::Path as Key};
 

@@ -37,8 +37,8 @@ pub(crate) struct Args {
     /// Restore no command that ended after this offset or time, and abandon the later events
     #[arg(long, value_parser = parse_last_version, value_name = "OFFSET|TIME")]
     pub(super) until: Option<AsOf>,
-    /// With `--until`: which of the abandoned commands that took access away are repeated. It is `all`, `none`, or their
-    /// offsets, which `--preview` lists
+    /// With `--until`: which of the abandoned commands that took access away are repeated. It is `all`, `none`, or
+    /// their offsets, which `--preview` lists
     #[arg(long, value_name = "all|none|OFFSETS", requires = "until")]
     pub(super) repeat: Option<Repeat>,
     /// Agree to the head with this hash, which `--preview` names: a signed head, or a source that others contradict.
@@ -72,7 +72,8 @@ pub(crate) struct Args {
     pub(super) keep_credentials: bool,
     #[command(flatten)]
     pub(super) wrapping: WrappingArgs,
-    /// Restore although the wrapping key is lost, without the names and secrets that it has encrypted. No server starts before `charter system recover-admin --after-leak`
+    /// Restore although the wrapping key is lost, without the names and secrets that it has encrypted. No server
+    /// starts before `charter system recover-admin --after-leak`
     #[arg(long)]
     pub(super) lost_wrapping_key: bool,
     #[command(flatten)]

@@ -99,9 +99,9 @@ impl Report<'_> {
     pub(in crate::cmd::offline::restore) fn warn_of_copy(&self) {
         if !self.args.take_over && self.args.trial.is_none() {
             self.app.out.warn(
-                "This store is only a copy, and nothing has stopped the old installation. The copy writes no backup outside its \
-                 data folder, publishes nothing on NATS, and sends no e-mail or webhook. To replace the old installation, run \
-                 the command again with `--take-over`.",
+                "This store is only a copy, and nothing has stopped the old installation. The copy writes no \
+                 backup outside its data folder, publishes nothing on NATS, and sends no e-mail or webhook. To \
+                 replace the old installation, run the command again with `--take-over`.",
             );
         }
     }
