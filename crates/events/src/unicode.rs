@@ -2,6 +2,9 @@
 
 use unicode_normalization::UnicodeNormalization;
 
+/// How many bytes of a name a generated slug contains, so that there is space for an ending.
+const SLUG_BASE_BYTES_MAX: usize = 80;
+
 /// Returns the composed form (NFC). Keyboards and systems encode `ö` as one character or as two.
 pub fn composed(text: &str) -> String {
     text.nfc().collect()
@@ -49,6 +52,22 @@ pub fn set_search_key(key: &mut String, text: &str) {
 /// Transliterates a text of any script to ASCII, in lower case.
 pub fn transliterated(text: &str) -> String {
     deunicode::deunicode_with_tofu(&composed(text), "").to_ascii_lowercase().replace('\'', "")
+}
+
+/// Returns a name in the letters that a slug may contain. Other characters become hyphens.
+pub fn slug_base(name: &str, otherwise: &str) -> String {
+    let letters = |text: &str| {
+        transliterated(text).trim().replace(|c: char| !c.is_ascii_alphanumeric() && !"_.".contains(c), "-")
+    };
+    let (own, domain) = name.split_once('@').filter(|(own, _)| !own.is_empty()).unwrap_or((name, ""));
+    let own = letters(own);
+    // The domain alone would be the same for everyone.
+    let own = match own.trim_start_matches(['_', '.', '-']) {
+        "" => otherwise,
+        own => own,
+    };
+    let base: String = format!("{own}-{}", letters(domain)).chars().take(SLUG_BASE_BYTES_MAX).collect();
+    base.trim_end_matches('-').to_owned()
 }
 
 #[cfg(test)]

@@ -1,14 +1,11 @@
 //! Makes usernames and slugs of groups from the names that a directory sends, in any script.
 
 use crate::{codes, error::IdentityError, new_names::CALLER};
-use charter_events::{Slug, unicode::transliterated};
+use charter_events::{Slug, unicode::slug_base};
 use uuid::Uuid;
 
 /// How many numbered endings a generated slug is tried with before it gets a unique one.
 const SLUG_ENDINGS_MAX: usize = 20;
-
-/// How many bytes of a name a generated slug contains, so that there is space for an ending.
-const SLUG_BASE_BYTES_MAX: usize = 80;
 
 /// Slugs like a name, each with a different ending. None has the form of an id.
 pub(crate) fn slug_candidates(name: &str, otherwise: &str) -> impl Iterator<Item = Slug> {
@@ -20,22 +17,6 @@ pub(crate) fn slug_candidates(name: &str, otherwise: &str) -> impl Iterator<Item
     let all =
         std::iter::once(base).chain(endings).filter(|text| text != CALLER && Uuid::try_parse(text).is_err());
     all.filter_map(|text| text.parse().ok())
-}
-
-/// A name in the letters that a slug may contain. Other characters become hyphens.
-fn slug_base(name: &str, otherwise: &str) -> String {
-    let letters = |text: &str| {
-        transliterated(text).trim().replace(|c: char| !c.is_ascii_alphanumeric() && !"_.".contains(c), "-")
-    };
-    let (own, domain) = name.split_once('@').filter(|(own, _)| !own.is_empty()).unwrap_or((name, ""));
-    let own = letters(own);
-    // The domain alone would be the same for everyone.
-    let own = match own.trim_start_matches(['_', '.', '-']) {
-        "" => otherwise,
-        own => own,
-    };
-    let base: String = format!("{own}-{}", letters(domain)).chars().take(SLUG_BASE_BYTES_MAX).collect();
-    base.trim_end_matches('-').to_owned()
 }
 
 /// A slug like a name, with a unique ending.
@@ -64,7 +45,7 @@ mod tests {
             ("Ärzte", "arzte"),
             ("+@example.org", "user-example.org"),
             ("___", "user"),
-            (&"x".repeat(128), &"x".repeat(SLUG_BASE_BYTES_MAX)),
+            (&"x".repeat(128), &"x".repeat(80)),
         ] {
             assert_eq!(slug_base(name, "user"), base, "{name}");
             let unique = unique_slug(name, "user").unwrap();
