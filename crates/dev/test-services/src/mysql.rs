@@ -19,6 +19,7 @@ const READY: &str = "ready for connections";
 pub struct MySql {
     child: Child,
     port: u16,
+    options: &'static [&'static str],
     watchdog: Watchdog,
     folder: Folder,
 }
@@ -29,6 +30,14 @@ impl MySql {
     /// # Errors
     /// Fails if it is not installed, or if it does not start. The error contains the end of its log.
     pub fn start() -> anyhow::Result<Self> {
+        Self::start_with(&[])
+    }
+
+    /// Starts a server with further options of `mysqld`.
+    ///
+    /// # Errors
+    /// As [`Self::start`].
+    pub fn start_with(options: &'static [&'static str]) -> anyhow::Result<Self> {
         Tool::MYSQL.require()?;
         let folder = Folder::open(None, "charter-mysql-")?;
         let watchdog = Watchdog::start("KILL", folder.to_remove())?;
@@ -41,8 +50,8 @@ impl MySql {
         ensure!(initialised.status.success(), "MySQL: {}", String::from_utf8_lossy(&initialised.stderr));
         for _ in 0..PORT_TRIES_MAX {
             let port = process::free_port()?;
-            if let Some(child) = serve(&folder, port, &watchdog)? {
-                return Ok(Self { child, port, watchdog, folder });
+            if let Some(child) = serve(&folder, port, options, &watchdog)? {
+                return Ok(Self { child, port, options, watchdog, folder });
             }
         }
         bail!("MySQL did not start: {}", process::log_tail(&log_of(&folder)))
@@ -60,7 +69,7 @@ impl MySql {
     pub fn crash_and_restart(&mut self) -> anyhow::Result<()> {
         process::end(&mut self.child, "KILL")?;
         self.watchdog.forget();
-        match serve(&self.folder, self.port, &self.watchdog)? {
+        match serve(&self.folder, self.port, self.options, &self.watchdog)? {
             Some(child) => self.child = child,
             None => bail!("MySQL did not start again: {}", process::log_tail(&log_of(&self.folder))),
         }
@@ -95,11 +104,11 @@ fn server(folder: &Folder) -> anyhow::Result<Command> {
 }
 
 /// Returns `None` if the server ends instead of becoming ready.
-fn serve(folder: &Folder, port: u16, watchdog: &Watchdog) -> anyhow::Result<Option<Child>> {
+fn serve(folder: &Folder, port: u16, options: &[&str], watchdog: &Watchdog) -> anyhow::Result<Option<Child>> {
     let log = log_of(folder);
     std::fs::write(&log, "")?;
     let mut command = server(folder)?;
-    command.args(["--bind-address=127.0.0.1", "--mysqlx=OFF", &format!("--port={port}")]);
+    command.args(["--bind-address=127.0.0.1", "--mysqlx=OFF", &format!("--port={port}")]).args(options);
     let mut child = process::spawn(command.arg("--socket").arg(folder.path().join("socket")), &log)?;
     watchdog.watch(&child);
     if process::wait_ready(&mut child, || process::log_tail(&log).contains(READY))? {

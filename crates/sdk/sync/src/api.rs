@@ -1,7 +1,12 @@
 //! The requests of the server's comparison.
 
-use crate::{error::Error, item::Item, report::Outcome};
-use charter_client::{Client, Request, header::HeaderName};
+use crate::{
+    error::Error,
+    health::{self, Sign},
+    item::Item,
+    report::Outcome,
+};
+use charter_client::{Client, Method, Request, header::HeaderName};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use std::{
@@ -102,6 +107,12 @@ impl Api {
         Ok(Statement { api: self, cursor, receipts: Vec::new(), container })
     }
 
+    /// Returns the id of the application's service account, which no other application or installation has.
+    pub(crate) async fn service_id(&self) -> Result<String, Error> {
+        let me = self.client.send::<Value>(Request::new(Method::GET, "/user/me")).await?.body;
+        me.pointer("/user/id").and_then(Value::as_str).map(str::to_owned).ok_or(Error::Response("user"))
+    }
+
     pub(crate) fn note_restore(&self) {
         self.was_restored.store(true, Ordering::Relaxed);
     }
@@ -119,7 +130,8 @@ impl Api {
         let mut seen = self.seen.lock().unwrap_or_else(PoisonError::into_inner);
         match &result {
             Ok(reply) => {
-                *seen = Seen { version: seen.version.max(reply.policy_version), unreached_since: None }
+                health::note(Sign::ServerAnswers);
+                *seen = Seen { version: seen.version.max(reply.policy_version), unreached_since: None };
             }
             Err(error) if error.code() == Some("version_not_reached") => {
                 if seen.unreached_since.get_or_insert_with(Instant::now).elapsed() > RESTORED_AFTER {

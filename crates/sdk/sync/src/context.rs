@@ -2,13 +2,14 @@
 
 use crate::{
     api::{Api, Beginning},
-    database::{Address, Lock},
+    database::{Address, Connection, Lock, Patience},
     error::Error,
-    file::{Queries, SyncFile},
-    tables::Reader,
+    file::{CheckedFile, Queries},
+    suspended::Suspended,
+    tables::{LockedQueries, Reader},
 };
 use charter_client::Client;
-use std::sync::Arc;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 /// What a run works with.
 #[derive(Clone)]
@@ -19,9 +20,13 @@ pub struct Settings {
 }
 
 impl Settings {
-    /// Checks a file as far as that is possible without a connection. The client has the application's token.
-    pub fn new(file: SyncFile, database: Address, client: Client) -> Result<Self, Error> {
-        Ok(Self { queries: Arc::new(file.try_into()?), database, api: Arc::new(Api::new(client)) })
+    /// The client has the application's token.
+    pub fn new(file: CheckedFile, client: Client) -> Self {
+        Self { queries: file.queries, database: file.database, api: Arc::new(Api::new(client)) }
+    }
+
+    pub(crate) async fn connect_lock(&self) -> Result<Lock, Error> {
+        Lock::connect(&self.database, &self.queries.marks, &self.api.service_id().await?).await
     }
 
     /// Has the server check the file's types. Returns the application's folder, as `folder:<id>`.
@@ -56,9 +61,32 @@ pub(crate) struct Context {
     pub(crate) folder: String,
     /// A preview has no lock, and repairs nothing.
     pub(crate) lock: Option<Arc<Lock>>,
+    patience: Patience,
+    locked_queries: LockedQueries,
+    suspended: Mutex<Suspended>,
 }
 
 impl Context {
+    pub(crate) fn new(
+        settings: Settings,
+        folder: String,
+        lock: Option<Arc<Lock>>,
+        patience: Patience,
+    ) -> Self {
+        Self {
+            settings,
+            folder,
+            lock,
+            patience,
+            locked_queries: LockedQueries::default(),
+            suspended: Mutex::default(),
+        }
+    }
+
+    pub(crate) fn suspended(&self) -> MutexGuard<'_, Suspended> {
+        self.suspended.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
     pub(crate) fn file(&self) -> &Queries {
         &self.settings.queries
     }
@@ -68,6 +96,7 @@ impl Context {
     }
 
     pub(crate) async fn connect(&self) -> Result<Reader, Error> {
-        Reader::connect(&self.settings.database, &self.settings.queries, &self.folder).await
+        let connection = Connection::open(&self.settings.database, self.patience).await?;
+        Ok(Reader::new(connection, &self.settings.queries, &self.folder, self.locked_queries.clone()))
     }
 }

@@ -16,6 +16,17 @@ pub enum Error {
     /// A query has failed for the rows of one comparison.
     #[error("the query `{query}` has failed: {cause}")]
     Query { query: String, cause: String },
+    #[error("the query `{query}` waits for a table that another transaction has locked")]
+    TableLocked { query: String },
+    /// The snapshot may have missed the table's rows. The next snapshot has them.
+    #[error("the table `{0}` was rewritten or replaced while it was read")]
+    TableReplaced(String),
+    #[error(
+        "the query `{query}` has `{id}` in the column `{column}`, and the database does not find that id again: cast the column to an integer or to text"
+    )]
+    UnreachableId { query: String, column: String, id: String },
+    #[error("the database is a standby or is read-only, so it may lack a revocation: connect to the primary")]
+    Standby,
     #[error(
         "the query `{query}` returns no row, so nothing was removed: check that this is the right database"
     )]
@@ -37,7 +48,8 @@ impl Error {
     /// Whether every other comparison would fail in the same way now.
     pub(crate) fn concerns_everything(&self) -> bool {
         match self {
-            Self::Query { .. } | Self::Empty { .. } => false,
+            _ if self.is_of_query() => false,
+            Self::Empty { .. } | Self::TableReplaced(_) | Self::UnreachableId { .. } => false,
             Self::Charter(error) => error.status().is_none_or(|status| {
                 let of_caller =
                     [StatusCode::UNAUTHORIZED, StatusCode::FORBIDDEN, StatusCode::TOO_MANY_REQUESTS];
@@ -45,6 +57,11 @@ impl Error {
             }),
             _ => true,
         }
+    }
+
+    /// Whether one query has failed, so that a job can still take access away with the other queries.
+    pub(crate) const fn is_of_query(&self) -> bool {
+        matches!(self, Self::InvalidQuery { .. } | Self::Query { .. } | Self::TableLocked { .. })
     }
 
     /// Whether the server does not accept the token.

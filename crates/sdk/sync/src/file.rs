@@ -1,6 +1,13 @@
 //! The file with an application's queries.
 
-use crate::{error::Error, item::Source};
+use crate::{
+    comments::folded_comment,
+    database::{Address, Dialect},
+    error::Error,
+    item::Source,
+    triggers::{ListedTable, TableEntry, is_identifier},
+};
+use charter_events::ObjectType;
 use serde::{Deserialize, Deserializer, de};
 use std::{collections::BTreeMap, fmt, sync::Arc, time::Duration};
 
@@ -8,6 +15,10 @@ const PASS_EVERY: Duration = Duration::from_secs(3_600);
 const PASS_EVERY_MIN: Duration = Duration::from_secs(1);
 const PASS_EVERY_MAX: Duration = Duration::from_secs(30 * 86_400);
 const QUERIES_MAX: usize = 200;
+const TABLES_MAX: usize = 200;
+/// PostgreSQL derives the name of the table's sequence from a name of this length without cutting it.
+const MARKS_NAME_CHARS_MAX: usize = 50;
+pub(crate) const DEFAULT_MARKS: &str = "charter_marks";
 
 /// The file as it is written.
 #[derive(Debug, Default, Deserialize)]
@@ -24,6 +35,34 @@ pub struct SyncFile {
     groups: Texts,
     members: Texts,
     grants: Texts,
+    marks: Option<String>,
+    tables: BTreeMap<String, TableEntry>,
+}
+
+/// A file that was checked as far as that is possible without a connection, with the address of its database.
+#[derive(Clone)]
+pub struct CheckedFile {
+    pub(crate) queries: Arc<Queries>,
+    pub(crate) database: Address,
+}
+
+impl CheckedFile {
+    /// `text` is the text from which the file was read.
+    pub fn new(file: SyncFile, text: &str, database: Address) -> Result<Self, Error> {
+        let queries = Queries::new(file, database.dialect())?;
+        let of_triggers =
+            queries.tables.iter().flat_map(|table| table.queries().map(|sql| (table.name.as_str(), sql)));
+        for (name, sql) in
+            queries.all.iter().map(|query| (&*query.name, query.sql.as_str())).chain(of_triggers)
+        {
+            if let Some(comment) = folded_comment(sql, text, database.dialect()) {
+                return Err(Error::File(format!(
+                    "YAML has joined the lines of the query `{name}`, so all of `{comment}` is a comment: begin the query with `|`"
+                )));
+            }
+        }
+        Ok(Self { queries: Arc::new(queries), database })
+    }
 }
 
 /// One query, or a list of queries. A member without a query is an error, because it would silently compare nothing.
@@ -100,6 +139,10 @@ pub(crate) struct Queries {
     pub(crate) pass_every: Duration,
     /// The users come first, and then the customers.
     pub(crate) all: Vec<Query>,
+    /// The name of the table of marks.
+    pub(crate) marks: String,
+    /// If the file lists no table, the application inserts all marks itself.
+    pub(crate) tables: Vec<ListedTable>,
 }
 
 impl Queries {
@@ -129,12 +172,8 @@ impl Queries {
     pub(crate) fn container_id<'a>(&self, reference: &'a str) -> Option<&'a str> {
         reference.strip_prefix(self.container_type.as_deref()?)?.strip_prefix(':')
     }
-}
 
-impl TryFrom<SyncFile> for Queries {
-    type Error = Error;
-
-    fn try_from(file: SyncFile) -> Result<Self, Error> {
+    fn new(file: SyncFile, dialect: Dialect) -> Result<Self, Error> {
         let mut all = Vec::new();
         add(&mut all, "users", &Source::Users, file.users)?;
         add(&mut all, "customers", &Source::Customers, file.customers)?;
@@ -150,7 +189,16 @@ impl TryFrom<SyncFile> for Queries {
             )));
         }
         let pass_every = file.every.as_deref().map_or(Ok(PASS_EVERY), parse_interval)?;
-        let queries = Self { container_type: file.container_type, pass_every, all };
+        let container_type = file.container_type;
+        if let Some(Err(error)) = container_type.as_deref().map(str::parse::<ObjectType>) {
+            return Err(Error::File(format!("`container_type` is refused: {error}")));
+        }
+        if file.tables.len() > TABLES_MAX {
+            return Err(Error::File(format!("`tables` may have at most {TABLES_MAX} tables")));
+        }
+        let listed = |(name, entry)| ListedTable::new(name, entry, container_type.as_deref(), dialect);
+        let tables = file.tables.into_iter().map(listed).collect::<Result<_, _>>()?;
+        let queries = Self { container_type, pass_every, all, marks: name_of_marks(file.marks)?, tables };
         match queries.source_of_containers() {
             None if queries.has(&Source::Customers) => {
                 Err(Error::File("`customers` needs `container_type`, such as `folder`".to_owned()))
@@ -175,6 +223,16 @@ fn add(all: &mut Vec<Query>, member: &str, source: &Source, texts: Texts) -> Res
         all.push(Query { name: name.into(), source: source.clone(), sql: sql.to_owned() });
     }
     Ok(())
+}
+
+fn name_of_marks(name: Option<String>) -> Result<String, Error> {
+    let name = name.unwrap_or_else(|| DEFAULT_MARKS.to_owned());
+    if is_identifier(&name) && name.len() <= MARKS_NAME_CHARS_MAX && name == name.to_lowercase() {
+        return Ok(name);
+    }
+    Err(Error::File(format!(
+        "`marks` must be a name of at most {MARKS_NAME_CHARS_MAX} of `a-z`, `0-9` and `_`"
+    )))
 }
 
 fn parse_interval(text: &str) -> Result<Duration, Error> {

@@ -1,6 +1,6 @@
 //! An item of a comparison, with what its place in the order of repairs depends on.
 
-use crate::report::Fault;
+use crate::{part::Part, report::Fault};
 use serde::{Serialize, Serializer};
 use serde_json::{Map, Value, json, value::RawValue};
 use std::sync::Arc;
@@ -54,18 +54,20 @@ pub(crate) struct Item {
     pub(crate) query: Option<Arc<str>>,
     /// The object that the item describes or grants on, as `<type>:<id>`.
     pub(crate) place: Option<Box<str>>,
+    /// The id in the column `container` of the item's row.
+    pub(crate) container: Option<Box<str>>,
     pub(crate) json: Box<RawValue>,
 }
 
 impl Item {
     pub(crate) fn new(kind: Kind, terms: &Terms, query: Option<Arc<str>>) -> Self {
         let json = raw(&json!({kind.member(): terms}));
-        Self { kind, is_removal: false, query, place: place_of(kind, terms), json }
+        Self { kind, is_removal: false, query, place: place_of(kind, terms), container: None, json }
     }
 
     pub(crate) fn removal(kind: Kind, terms: &Terms) -> Self {
         let json = raw(&json!({kind.member(): terms, "remove": true}));
-        Self { kind, is_removal: true, query: None, place: place_of(kind, terms), json }
+        Self { kind, is_removal: true, query: None, place: place_of(kind, terms), container: None, json }
     }
 
     /// Returns the item that takes everything from a user and deletes them.
@@ -96,7 +98,12 @@ impl Item {
 
     /// Returns the same row's item with other terms.
     pub(crate) fn with_terms(&self, terms: &Terms) -> Self {
-        Self::new(self.kind, terms, self.query.clone())
+        Self { container: self.container.clone(), ..Self::new(self.kind, terms, self.query.clone()) }
+    }
+
+    /// Returns the part that has the item's row.
+    pub(crate) fn part(&self) -> Part {
+        self.container.as_deref().map_or(Part::Rest, |id| Part::Container(id.to_owned()))
     }
 
     /// Returns the external id of a user, customer or object.

@@ -1,6 +1,7 @@
-//! The metrics of a copy that follows. docs/reference/sync.md explains each metric.
+//! The metrics of a copy that follows. docs/reference/metrics.md explains each metric.
 
-use axum::{Router, routing::get};
+use crate::health::is_healthy;
+use axum::{Router, http::StatusCode, routing::get};
 use metrics_exporter_prometheus::PrometheusBuilder;
 use std::{
     io,
@@ -14,8 +15,7 @@ const FAILURES: &str = "charter_sync_failures_total";
 /// The recorder keeps each delay until its histogram is updated.
 const UPKEEP_EVERY: Duration = Duration::from_secs(5);
 
-/// Serves `/metrics` and `/healthz` until the program ends, and returns the address. A restart mends no outage, so
-/// `/healthz` ignores outages.
+/// Serves `/metrics` and `/healthz` until the program ends, and returns the address.
 pub async fn serve_metrics(address: SocketAddr) -> io::Result<SocketAddr> {
     let builder = PrometheusBuilder::new().set_buckets(&DELAY_BUCKETS);
     let recorder = builder.and_then(PrometheusBuilder::install_recorder).map_err(io::Error::other)?;
@@ -26,6 +26,8 @@ pub async fn serve_metrics(address: SocketAddr) -> io::Result<SocketAddr> {
         metrics::counter!(FAILURES, "side" => side).absolute(0);
     }
     count_repairs(0);
+    count_unmarked_repairs(0);
+    set_tables_without_triggers(0);
     set_refusals(0);
     set_leader(false);
     let to_keep_up = recorder.clone();
@@ -35,10 +37,24 @@ pub async fn serve_metrics(address: SocketAddr) -> io::Result<SocketAddr> {
             to_keep_up.run_upkeep();
         }
     });
-    let router =
-        Router::new().route("/metrics", get(async move || recorder.render())).route("/healthz", get("ok\n"));
+    let render = async move || {
+        metrics::gauge!("charter_sync_healthy").set(u8::from(is_healthy()));
+        recorder.render()
+    };
+    let router = Router::new().route("/metrics", get(render)).route("/healthz", get(health));
     tokio::spawn(charter_http_server::serve(listener, router, std::future::pending()));
     Ok(address)
+}
+
+async fn health() -> (StatusCode, &'static str) {
+    if is_healthy() {
+        (StatusCode::OK, "ok\n")
+    } else {
+        (
+            StatusCode::SERVICE_UNAVAILABLE,
+            "changes of the tables may not reach Charter: the command's log says why\n",
+        )
+    }
 }
 
 pub(crate) fn set_leader(leads: bool) {
@@ -56,6 +72,14 @@ pub(crate) fn set_oldest_mark(age: Duration) {
 
 pub(crate) fn count_repairs(count: u64) {
     metrics::counter!("charter_sync_repairs_total").increment(count);
+}
+
+pub(crate) fn count_unmarked_repairs(count: u64) {
+    metrics::counter!("charter_sync_unmarked_repairs_total").increment(count);
+}
+
+pub(crate) fn set_tables_without_triggers(count: usize) {
+    metrics::gauge!("charter_sync_tables_without_triggers").set(count as f64);
 }
 
 pub(crate) fn set_refusals(count: usize) {

@@ -3,23 +3,27 @@
 use crate::{
     compare::{self, Next},
     context::{Context, Settings},
-    database::Lock,
+    database::{Connection, Holder, Lock, Patience},
     error::Error,
+    part::Job,
     report::{Fault, Report},
     schedule::{Schedule, Task},
-    workers::{Finished, WORKERS, Workers},
+    workers::{Finished, ORDINARY_WORKERS, Workers},
 };
-use std::{collections::HashSet, sync::Arc, time::Duration};
+use std::{collections::HashSet, fmt::Display, sync::Arc, time::Duration};
 
 /// The database ends the connection of a lock that stays unused.
 const CONFIRM_LOCK_EVERY: Duration = Duration::from_secs(5);
 /// How often a job is continued before it counts as never ending.
 const CONTINUATIONS_MAX: u32 = 25;
+const PATIENCE: Patience =
+    Patience { for_statement: Duration::from_secs(600), for_lock: Duration::from_secs(60) };
 
 /// Lists the differences, and changes nothing. `progress` gets the number of finished jobs and of all jobs.
 pub async fn preview(settings: Settings, progress: impl FnMut(u64, u64)) -> Result<Report, Error> {
     let folder = settings.check_with_server().await?;
-    let mut report = pass(Context { settings, folder, lock: None }, progress).await?;
+    Connection::open(&settings.database, PATIENCE).await?.require_own_session(&settings.database).await?;
+    let mut report = pass(Context::new(settings, folder, None, PATIENCE), progress).await?;
     // Both containers of a moved object report the same differences.
     let mut seen = HashSet::new();
     report.differences.retain(|difference| seen.insert(difference.change.get().to_owned()));
@@ -32,11 +36,11 @@ pub async fn preview(settings: Settings, progress: impl FnMut(u64, u64)) -> Resu
 /// Repairs the differences. `progress` gets the number of finished jobs and of all jobs.
 pub async fn repair(settings: Settings, progress: impl FnMut(u64, u64)) -> Result<Report, Error> {
     let folder = settings.check_with_server().await?;
-    let lock = Arc::new(Lock::connect(&settings.database).await?);
-    if !lock.try_take().await? {
+    let lock = Arc::new(settings.connect_lock().await?);
+    if lock.try_take().await? != Holder::ThisCopy {
         return Err(Error::Locked);
     }
-    let context = Context { settings, folder, lock: Some(Arc::clone(&lock)) };
+    let context = Context::new(settings, folder, Some(Arc::clone(&lock)), PATIENCE);
     tokio::select! {
         result = pass(context, progress) => result,
         error = keep(&lock) => Err(error),
@@ -54,11 +58,15 @@ async fn keep(lock: &Lock) -> Error {
 
 async fn pass(context: Context, mut progress: impl FnMut(u64, u64)) -> Result<Report, Error> {
     let mut reader = context.connect().await?;
+    reader.check_queries().await?;
     let pass = compare::survey(&context, &mut reader).await?;
     let total = pass.phases.iter().map(|jobs| jobs.len() as u64).sum();
     let mut done = 0;
     let mut report = Report { faults: pass.faults, ..Report::default() };
-    let mut schedule = Schedule::new(WORKERS);
+    report.faults.extend(
+        pass.failures.iter().map(|error| not_compared(&"the rows in unknown containers", error.to_string())),
+    );
+    let mut schedule = Schedule::new(ORDINARY_WORKERS);
     schedule.begin_pass(pass.phases);
     let mut workers = Workers::new(Arc::new(context), reader);
     loop {
@@ -74,11 +82,15 @@ async fn pass(context: Context, mut progress: impl FnMut(u64, u64)) -> Result<Re
                     compared.report.faults.clear();
                 }
                 report.add(compared.report);
+                compared
+                    .users_left_out
+                    .into_iter()
+                    .for_each(|user| schedule.push_back(Task::unmarked(Job::of([user]))));
                 compared.next
             }
             Err(error) if error.concerns_everything() => return Err(error),
             Err(error) => {
-                report.faults.push(not_compared(&task, error.to_string()));
+                report.faults.push(not_compared(&task.job, error.to_string()));
                 Next::Nothing
             }
         };
@@ -89,17 +101,17 @@ async fn pass(context: Context, mut progress: impl FnMut(u64, u64)) -> Result<Re
             }
             Next::Continue => {
                 let detail = "Charter differs again after each repair: rows contradict each other, or another program writes";
-                report.faults.push(not_compared(&task, detail.to_owned()));
+                report.faults.push(not_compared(&task.job, detail.to_owned()));
             }
             Next::Nothing => done += 1,
         }
-        progress(done, total);
+        progress(done.min(total), total);
     }
     report.faults.sort();
     report.faults.dedup();
     Ok(report)
 }
 
-fn not_compared(task: &Task, detail: String) -> Fault {
-    Fault { query: None, description: task.job.to_string(), code: "not_compared".to_owned(), detail }
+fn not_compared(what: &dyn Display, detail: String) -> Fault {
+    Fault { query: None, description: what.to_string(), code: "not_compared".to_owned(), detail }
 }

@@ -32,9 +32,19 @@ pub struct Fault {
     pub query: Option<String>,
     /// The thing in words. It has ids, and no display name.
     pub description: String,
-    /// The code of the server's refusal, or `invalid_row`.
+    /// The code of the server's refusal, `invalid_row`, `not_compared` or `name_replaced`.
     pub code: String,
     pub detail: String,
+}
+
+/// The code of a fault that has only cost a user or an object its name.
+pub(crate) const NAME_REPLACED: &str = "name_replaced";
+
+impl Fault {
+    /// Whether Charter may answer otherwise than the tables say.
+    pub fn concerns_access(&self) -> bool {
+        self.code != NAME_REPLACED
+    }
 }
 
 impl fmt::Display for Fault {

@@ -1,7 +1,7 @@
 //! Connections: the settings for each purpose, and the time limits. The server ends sessions whose client has
 //! disappeared, so that these hold no lock for long.
 
-use crate::{Access, error::within, url::SecretUrl};
+use crate::{Access, SecretUrl, error::within};
 use sqlx::{AssertSqlSafe, ConnectOptions, PgConnection, Row, postgres::PgConnectOptions, raw_sql};
 use std::{io, sync::Arc, time::Duration};
 

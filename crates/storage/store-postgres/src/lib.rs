@@ -33,7 +33,6 @@ mod server_warnings;
 mod servers;
 mod statement;
 mod tables;
-mod url;
 mod whole_batch;
 mod write_connection;
 mod writer;
@@ -41,8 +40,8 @@ mod writer;
 use charter_store::snapshot_files::SnapshotFiles;
 use std::sync::Arc;
 
+pub use charter_postgres_url::{SecretUrl, UrlError};
 pub use schema::{may_migrate, migrate, schema_version};
-pub use url::{SecretUrl, UrlError};
 
 /// The kind of access to a store.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

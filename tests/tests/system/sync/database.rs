@@ -17,6 +17,22 @@ pub(super) enum Database {
     MySql(MySql, MySqlConnection),
 }
 
+/// Dropping it ends its transaction and its locks.
+pub(super) enum SecondConnection {
+    Postgres(PgConnection),
+    MySql(MySqlConnection),
+}
+
+impl SecondConnection {
+    pub(super) async fn run(&mut self, statements: &str) {
+        let sql = sqlx::raw_sql(AssertSqlSafe(statements.to_owned()));
+        match self {
+            Self::Postgres(connection) => drop(sql.execute(connection).await.unwrap()),
+            Self::MySql(connection) => drop(sql.execute(connection).await.unwrap()),
+        }
+    }
+}
+
 impl Database {
     /// Starts a database that has only the table of marks, as the manual creates it.
     pub(super) async fn start(kind: Kind) -> Self {
@@ -33,8 +49,11 @@ impl Database {
                 Self::Postgres(server, connection)
             }
             Kind::MySql => {
-                let server = MySql::start().unwrap();
-                let connection = MySqlConnection::connect(&server.url()).await.unwrap();
+                // The command must not depend on these defaults of the server.
+                let server =
+                    MySql::start_with(&["--autocommit=0", "--init-connect=SET sql_select_limit = 2"])
+                        .unwrap();
+                let connection = connect_to_mysql(&server.url()).await;
                 Self::MySql(server, connection)
             }
         };
@@ -54,6 +73,21 @@ impl Database {
             Self::Sqlite(folder, _) => format!("sqlite:{}", folder.path().join("tracker.db").display()),
             Self::Postgres(server, _) => server.admin_url(),
             Self::MySql(server, _) => server.url(),
+        }
+    }
+
+    /// Returns the address for another role of PostgreSQL, which is given as `name:password`.
+    pub(super) fn url_of(&self, role: &str) -> String {
+        format!("postgres://{role}@{}", self.url().rsplit_once('@').unwrap().1)
+    }
+
+    pub(super) async fn second_connection(&self) -> SecondConnection {
+        match self {
+            Self::Sqlite(..) => panic!("a second writer would block SQLite"),
+            Self::Postgres(..) => {
+                SecondConnection::Postgres(PgConnection::connect(&self.url()).await.unwrap())
+            }
+            Self::MySql(..) => SecondConnection::MySql(connect_to_mysql(&self.url()).await),
         }
     }
 
@@ -95,8 +129,14 @@ impl Database {
             }
             Self::MySql(server, connection) => {
                 server.crash_and_restart().unwrap();
-                *connection = MySqlConnection::connect(&server.url()).await.unwrap();
+                *connection = connect_to_mysql(&server.url()).await;
             }
         }
     }
+}
+
+async fn connect_to_mysql(url: &str) -> MySqlConnection {
+    let mut connection = MySqlConnection::connect(url).await.unwrap();
+    sqlx::raw_sql("SET autocommit = 1").execute(&mut connection).await.unwrap();
+    connection
 }

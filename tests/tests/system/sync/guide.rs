@@ -1,4 +1,4 @@
-//! The second step of the guide, with its files and triggers as printed.
+//! The second step of the guide, with its files as printed.
 
 use charter_tests::{Background, DatabaseKind, Installation, Server, eventually};
 use serde_json::json;
@@ -12,7 +12,7 @@ async fn triggers_of_the_guide_take_access_away_and_a_rollback_does_not() {
         std::fs::write(folder.path().join(name), block(name)).unwrap();
     }
     let database = rusqlite::Connection::open(folder.path().join("tracker.db")).unwrap();
-    database.execute_batch(&[block("tables.sql"), block("marks.sql")].concat()).unwrap();
+    database.execute_batch(block("tables.sql")).unwrap();
     let installation = Installation::new(DatabaseKind::Sqlite).unwrap();
     let server = Server::start(&installation).await.unwrap();
     let ada = server.set_up().await.unwrap();
@@ -30,6 +30,7 @@ async fn triggers_of_the_guide_take_access_away_and_a_rollback_does_not() {
         application.post("/api/v1/check", &question).await.unwrap().body["allowed"] == true
     };
 
+    assert!(charter("application sync sync.yaml --install-triggers", &token).status().unwrap().success());
     let _copy = Background(charter("application sync sync.yaml --follow", &token).spawn().unwrap());
     eventually("the tables are loaded", 60, async || can("1").await && can("2").await).await.unwrap();
     database.execute_batch("BEGIN; DELETE FROM memberships WHERE user_id = 1; ROLLBACK").unwrap();

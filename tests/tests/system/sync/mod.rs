@@ -1,7 +1,9 @@
 //! `charter application sync`, with real databases and real processes.
 #![expect(clippy::unwrap_used, clippy::indexing_slicing, clippy::panic, reason = "a test fails by it")]
 
+mod absence;
 mod database;
+mod delays;
 mod guide;
 mod model;
 mod random;
@@ -9,3 +11,4 @@ mod refusals;
 mod restores;
 mod rules;
 mod tracker;
+mod triggers;

@@ -45,13 +45,11 @@ pub(super) struct Tables {
     blocks: BTreeSet<(u8, u8)>,
 }
 
-/// A row, with the mark that a change of it needs.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
 struct Row {
     table: &'static str,
     key: String,
     values: String,
-    mark: String,
 }
 
 impl Tables {
@@ -128,44 +126,39 @@ impl Tables {
     }
 
     fn rows(&self) -> BTreeSet<Row> {
-        let of_team = |team: u8| format!("team:{team}");
-        let of_project = |project: u8| of_team(self.projects[&project].team);
         let mut rows = BTreeSet::new();
-        let mut add = |table, key, values, mark| rows.insert(Row { table, key, values, mark });
+        let mut add = |table, key, values| rows.insert(Row { table, key, values });
         for (id, active) in &self.users {
-            add("people", format!("id = {id}"), format!("{id}, {active}, NULL"), format!("user:{id}"));
+            add("people", format!("id = {id}"), format!("{id}, {active}, NULL"));
         }
         for id in &self.teams {
-            add("teams", format!("id = {id}"), id.to_string(), of_team(*id));
+            add("teams", format!("id = {id}"), id.to_string());
         }
         for ((team, user), Membership { is_reader, is_lead }) in &self.memberships {
             let key = format!("team_id = {team} AND user_id = {user}");
-            add("memberships", key, format!("{team}, {user}, {is_reader}, {is_lead}"), of_team(*team));
+            add("memberships", key, format!("{team}, {user}, {is_reader}, {is_lead}"));
         }
         for (id, Project { team, for_leads }) in &self.projects {
-            add("projects", format!("id = {id}"), format!("{id}, {team}, {for_leads}"), of_team(*team));
+            add("projects", format!("id = {id}"), format!("{id}, {team}, {for_leads}"));
         }
         for (id, Task { project, is_private, owner }) in &self.tasks {
             let owner = owner.map_or("NULL".to_owned(), |owner| owner.to_string());
-            add(
-                "tasks",
-                format!("id = {id}"),
-                format!("{id}, {project}, {is_private}, {owner}"),
-                of_project(*project),
-            );
+            add("tasks", format!("id = {id}"), format!("{id}, {project}, {is_private}, {owner}"));
         }
         for (task, user) in &self.shares {
-            let key = format!("task_id = {task} AND user_id = {user}");
-            add("shares", key, format!("{task}, {user}"), of_project(self.tasks[task].project));
+            add("shares", format!("task_id = {task} AND user_id = {user}"), format!("{task}, {user}"));
         }
         for (project, user) in &self.blocks {
-            let key = format!("project_id = {project} AND user_id = {user}");
-            add("blocks", key, format!("{project}, {user}"), of_project(*project));
+            add(
+                "blocks",
+                format!("project_id = {project} AND user_id = {user}"),
+                format!("{project}, {user}"),
+            );
         }
         rows
     }
 
-    /// Returns the statements that lead to other tables, with the marks that triggers would write.
+    /// Returns the statements that lead to other tables.
     pub(super) fn statements_to(&self, next: &Self) -> String {
         let before = self.rows();
         let after = next.rows();
@@ -174,11 +167,7 @@ impl Tables {
         let insertions = after
             .difference(&before)
             .map(|row| format!("INSERT INTO {} VALUES ({});", row.table, row.values));
-        let marks: BTreeSet<&str> =
-            before.symmetric_difference(&after).map(|row| row.mark.as_str()).collect();
-        let marks =
-            marks.into_iter().map(|mark| format!("INSERT INTO charter_marks (changed) VALUES ('{mark}');"));
-        deletions.chain(insertions).chain(marks).collect()
+        deletions.chain(insertions).collect()
     }
 
     /// Returns how many projects and tasks are in another team in the next tables.

@@ -1,10 +1,10 @@
 //! Random transactions, with rollbacks, moves between customers and reused ids, while the command, the server and the
-//! database are killed. Two copies of the command run. Checks and lists run throughout.
+//! database are killed. Two copies of the command run, with its own triggers. Checks and lists run throughout.
 
 use super::{
     database::Kind,
     model::{TASKS, Tables, USERS},
-    tracker::{READ, Tracker},
+    tracker::{FILE, LISTED_TABLES, READ, Tracker},
 };
 use charter_testkit::{Rng, short_or_full};
 use charter_tests::{Background, Caller, eventually};
@@ -31,6 +31,8 @@ enum Victim {
     Command,
     Server,
     Database,
+    /// A migration rewrites or locks a table, and changes no row.
+    Table,
 }
 
 struct Run {
@@ -39,6 +41,7 @@ struct Run {
     commits: Arc<Mutex<Commits>>,
     rng: Rng,
     moves: usize,
+    kind: Kind,
 }
 
 impl Run {
@@ -78,12 +81,31 @@ impl Run {
                     self.copies.push(self.tracker.follow(&[]));
                 }
                 Victim::Server => self.tracker.kill_server(),
+                Victim::Table => self.migrate().await,
                 Victim::None | Victim::Database => {}
             }
         }
         if victim == Victim::Server {
             self.tracker.restart_server().await;
         }
+    }
+
+    async fn migrate(&mut self) {
+        let table = *self.rng.pick(&["blocks", "memberships", "shares"]);
+        let retype = |to: &str| format!("ALTER TABLE {table} ALTER user_id TYPE {to}");
+        let [begin, end] = match self.kind {
+            Kind::Postgres => {
+                [format!("BEGIN; {}; {}", retype("bigint"), retype("integer")), "COMMIT".to_owned()]
+            }
+            Kind::MySql => {
+                [format!("LOCK TABLES {table} WRITE; ALTER TABLE {table} FORCE"), "UNLOCK TABLES".to_owned()]
+            }
+            Kind::Sqlite => ["BEGIN EXCLUSIVE".to_owned(), "COMMIT; VACUUM".to_owned()],
+        };
+        self.tracker.database.run("INSERT INTO charter_marks (changed) VALUES ('team:0'), ('team:1')").await;
+        self.tracker.database.run(&begin).await;
+        tokio::time::sleep(Duration::from_millis(self.rng.below(500) as u64)).await;
+        self.tracker.database.run(&end).await;
     }
 
     async fn wait_until_equal(&mut self, label: &str) {
@@ -170,6 +192,8 @@ async fn ask_throughout(
 
 async fn charter_ends_equal_to_the_tables(kind: Kind, seed: u64) {
     let mut tracker = Tracker::start(kind).await;
+    tracker.set_file(&format!("{FILE}{LISTED_TABLES}"));
+    tracker.install_triggers();
     let mut rng = Rng::new(seed);
     let mut first = Tables::first();
     (0..150).for_each(|_| first.change_at_random(&mut rng));
@@ -183,10 +207,10 @@ async fn charter_ends_equal_to_the_tables(kind: Kind, seed: u64) {
         Arc::clone(&stop),
         seed,
     ));
-    let mut run = Run { tracker, copies, commits, rng, moves: 0 };
+    let mut run = Run { tracker, copies, commits, rng, moves: 0, kind };
 
     let victims =
-        [Victim::None, Victim::Command, Victim::None, Victim::Server, Victim::None, Victim::Database];
+        [Victim::None, Victim::Command, Victim::Table, Victim::Server, Victim::Table, Victim::Database];
     for (number, victim) in victims.into_iter().cycle().take(short_or_full(18, 300)).enumerate() {
         run.round(victim).await;
         run.wait_until_equal(&format!("seed {seed}, round {number} with {victim:?}")).await;

@@ -23,11 +23,7 @@ pub(super) async fn loaded(kind: Kind) -> Tracker {
     tracker
 }
 
-async fn version(tracker: &Tracker) -> Option<u64> {
-    tracker.application.get("/api/v1/customers").await.unwrap().version
-}
-
-async fn mark(tracker: &mut Tracker, statements: &str, mark: &str) {
+pub(super) async fn mark(tracker: &mut Tracker, statements: &str, mark: &str) {
     tracker
         .database
         .run(&format!("BEGIN; {statements}; INSERT INTO charter_marks (changed) VALUES ({mark}); COMMIT"))
@@ -45,14 +41,14 @@ pub(super) async fn wait_for_log(tracker: &Tracker, text: &str) {
 async fn preview_lists_the_differences_and_changes_nothing() {
     let mut tracker = loaded(Kind::Sqlite).await;
     tracker.database.run("DELETE FROM shares; UPDATE tasks SET is_private = true WHERE id = 11").await;
-    let before = version(&tracker).await;
+    let before = tracker.version().await;
 
     assert_eq!(
         tracker.differences(),
         "object task:11\ngrant of [\"tracker.task.read\"] to user:3 on task:12"
     );
 
-    assert_eq!(version(&tracker).await, before);
+    assert_eq!(tracker.version().await, before);
     assert_eq!(tracker.sync(), "0 created, 1 changed, 1 removed.\n");
     assert_eq!(tracker.sync(), "Charter already equals the tables.\n");
 }
@@ -61,7 +57,7 @@ async fn preview_lists_the_differences_and_changes_nothing() {
 async fn wrong_file_gets_a_message_that_names_the_query_and_removes_nothing() {
     let mut tracker = loaded(Kind::Sqlite).await;
     tracker.database.run("DELETE FROM shares").await;
-    let before = version(&tracker).await;
+    let before = tracker.version().await;
     let mistakes = [
         (
             "FROM blocks",
@@ -87,15 +83,18 @@ async fn wrong_file_gets_a_message_that_names_the_query_and_removes_nothing() {
         tracker.set_file(&FILE.replace(right, wrong));
         let printed = tracker.sync_with_exit(2);
         assert!(printed.contains(message), "{printed}");
-        assert_eq!(tracker.run(&["--follow"]).status.code(), Some(2), "{wrong}");
+        // A query that the database refuses may be waiting for a migration, so `--follow` goes on.
+        if !printed.contains("is refused by the database") {
+            assert_eq!(tracker.run(&["--follow"]).status.code(), Some(2), "{wrong}");
+        }
     }
-    assert_eq!(version(&tracker).await, before);
+    assert_eq!(tracker.version().await, before);
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn empty_database_removes_nothing() {
     let mut tracker = loaded(Kind::Sqlite).await;
-    let before = version(&tracker).await;
+    let before = tracker.version().await;
 
     tracker.database.run("DELETE FROM teams").await;
     assert!(tracker.sync_with_exit(1).contains("the query `customers` returns no row"));
@@ -105,7 +104,7 @@ async fn empty_database_removes_nothing() {
     let _copy = tracker.follow(&[]);
     wait_for_log(&tracker, "the query `users` returns no row").await;
 
-    assert_eq!(version(&tracker).await, before);
+    assert_eq!(tracker.version().await, before);
     assert_eq!(tracker.database.mark_count().await, 2);
 }
 
@@ -143,7 +142,6 @@ async fn invalid_row_is_reported_and_stops_only_the_deletion_of_objects() {
         "{printed}"
     );
     assert!(printed.contains("user 2: the column `active` is neither true nor false"), "{printed}");
-    assert!(printed.contains("user 2: the column `display_name` is refused"), "{printed}");
     assert!(tracker.object("task/11").await.is_some());
     assert!(!tracker.can(3, 12).await && !tracker.can(2, 21).await);
 
@@ -219,7 +217,7 @@ async fn user_whom_the_application_deleted_directly_returns_without_their_old_gr
     let removal = json!({"changes": [{"user": {"external_id": "1"}, "remove": true}]});
     tracker.application.post("/api/v1/changes", &removal).await.unwrap().expect(200).unwrap();
     tracker.database.run("DELETE FROM memberships WHERE user_id = 1").await;
-    let before = version(&tracker).await.unwrap();
+    let before = tracker.version().await.unwrap();
 
     tracker.sync();
 
@@ -269,6 +267,7 @@ async fn interval_repairs_a_change_without_a_mark() {
     tracker.database.run("DELETE FROM shares").await;
 
     eventually("the share ends", 60, async || !tracker.can(3, 12).await).await.unwrap();
+    wait_for_log(&tracker, "has repaired the container `1` without a mark").await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -306,7 +305,8 @@ async fn customer_with_thousands_of_rows_is_loaded_and_removed() {
     assert_eq!(tracker.sync(), "2402 created, 0 changed, 0 removed.\n");
 
     tracker.database.run("DELETE FROM people WHERE id = 3; DELETE FROM teams WHERE id = 1").await;
-    tracker.database.run("DELETE FROM memberships WHERE user_id = 3; UPDATE tasks SET owner_id = NULL").await;
+    tracker.database.run("DELETE FROM memberships WHERE user_id = 3 OR team_id = 1").await;
+    tracker.database.run("DELETE FROM projects WHERE team_id = 1; UPDATE tasks SET owner_id = NULL").await;
     tracker.sync();
 
     assert_eq!(tracker.object("team/1").await, None);

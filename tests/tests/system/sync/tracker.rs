@@ -47,7 +47,22 @@ grants:
     'project:' || project_id AS scope, team_id AS container FROM blocks JOIN projects p ON p.id = project_id
 ";
 
+/// With this part of the file, the command's own triggers insert the marks.
+pub(super) const LISTED_TABLES: &str = "
+tables:
+  people: {user: id, columns: [active, name]}
+  teams: {container: id}
+  memberships: {container: team_id}
+  projects: {container: team_id, columns: [id, for_leads]}
+  tasks: {container: SELECT team_id FROM projects WHERE id = row.project_id}
+  blocks: {container: SELECT team_id FROM projects WHERE id = row.project_id}
+  shares:
+    container: SELECT team_id FROM tasks t JOIN projects p ON p.id = t.project_id WHERE t.id = row.task_id
+";
+
 pub(super) struct Tracker {
+    /// The address that the command gets, if it is not that of the database's owner.
+    pub(super) address: Option<String>,
     pub(super) database: Database,
     pub(super) application: Caller,
     pub(super) administrator: Caller,
@@ -83,8 +98,15 @@ impl Tracker {
         let created = administrator.post("/api/v1/integrations", &new).await.unwrap().expect(201).unwrap();
         let application = Caller::new(&server.url, Some(created.text("secret").unwrap().to_owned()));
         let folder = tempfile::tempdir().unwrap();
-        let tracker =
-            Self { database, application, administrator, server: Some(server), installation, folder };
+        let tracker = Self {
+            address: None,
+            database,
+            application,
+            administrator,
+            server: Some(server),
+            installation,
+            folder,
+        };
         tracker.set_file(FILE);
         tracker
     }
@@ -98,7 +120,9 @@ impl Tracker {
         command
             .env("CHARTER_SERVER", self.application.url())
             .env("CHARTER_TOKEN", self.application.secret().unwrap());
-        command.env("CHARTER_SYNC_DATABASE", self.database.url()).current_dir(self.folder.path());
+        command
+            .env("CHARTER_SYNC_DATABASE", self.address.clone().unwrap_or_else(|| self.database.url()))
+            .current_dir(self.folder.path());
         command.args(["application", "sync", "sync.yaml"]).args(options);
         command
     }
@@ -121,6 +145,21 @@ impl Tracker {
         let output = self.run(&[]);
         assert_eq!(output.status.code(), Some(code), "{output:?}");
         String::from_utf8(output.stderr).unwrap()
+    }
+
+    #[track_caller]
+    pub(super) fn install_triggers(&self) {
+        let output = self.run(&["--install-triggers"]);
+        assert!(output.status.success(), "{output:?}");
+    }
+
+    pub(super) async fn version(&self) -> Option<u64> {
+        self.application.get("/api/v1/customers").await.unwrap().version
+    }
+
+    pub(super) async fn username(&self, user: u8) -> String {
+        let response = self.application.get(&format!("/api/v1/users/{user}")).await.unwrap();
+        response.text("username").unwrap().trim_start_matches("tracker:").to_owned()
     }
 
     /// Returns the differences that a preview lists, and its messages if it fails.

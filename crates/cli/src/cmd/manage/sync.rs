@@ -9,7 +9,7 @@ use crate::{
     prompts::variable,
 };
 use charter_daemon::LogQueue;
-use charter_sync::{Address, DATABASE_VARIABLE, Error, Report, Settings, SyncFile};
+use charter_sync::{Address, CheckedFile, DATABASE_VARIABLE, Error, Report, Settings, SyncFile};
 use std::{
     net::SocketAddr,
     path::{Path, PathBuf},
@@ -40,6 +40,10 @@ pub(crate) struct Args {
     /// With `--follow`: address and port for `/metrics` and `/healthz`
     #[arg(long, value_name = "ADDRESS", requires = "follow")]
     metrics_listen: Option<SocketAddr>,
+    /// Only create the triggers for the file's `tables`, and give ROLE the rights that `--follow` needs. With
+    /// `--preview`, print the statements for a migration
+    #[arg(long, value_name = "ROLE", num_args = 0..=1, require_equals = true, conflicts_with = "follow")]
+    install_triggers: Option<Option<String>>,
 }
 
 pub(crate) async fn run(app: &App, args: Args) -> Outcome {
@@ -49,7 +53,11 @@ pub(crate) async fn run(app: &App, args: Args) -> Outcome {
         ));
     }
     let failure = |error| failure_of(&args.file, error);
-    let settings = settings(app, &args.file)?;
+    let file = read_file(&args.file)?;
+    if let Some(role) = &args.install_triggers {
+        return install_triggers(app, &file, role.as_deref(), &args.file).await;
+    }
+    let settings = settings(app, file)?;
     if args.follow {
         return follow(settings, &args).await;
     }
@@ -68,7 +76,20 @@ pub(crate) async fn run(app: &App, args: Args) -> Outcome {
     print(app, &result.map_err(failure)?)
 }
 
-fn settings(app: &App, path: &Path) -> Outcome<Settings> {
+async fn install_triggers(app: &App, file: &CheckedFile, role: Option<&str>, path: &Path) -> Outcome {
+    let failure = |error| failure_of(path, error);
+    if app.is_preview() {
+        let statements = charter_sync::trigger_statements(file, role).map_err(failure)?;
+        let script = || statements.iter().map(|statement| format!("{statement};\n")).collect();
+        app.out.value(&statements.clone().into(), script)?;
+    } else {
+        charter_sync::install_triggers(file, role).await.map_err(failure)?;
+        app.out.note("The triggers are installed.");
+    }
+    Ok(Exit::Done)
+}
+
+fn read_file(path: &Path) -> Outcome<CheckedFile> {
     let text = read_document(path)?;
     let mut file: SyncFile =
         charter_yaml::read(&text, |path| matches!(path, ["database" | "container_type" | "every"])).map_err(
@@ -82,11 +103,17 @@ fn settings(app: &App, path: &Path) -> Outcome<Settings> {
                 .hint(format!("add the database's address there, or set `{DATABASE_VARIABLE}`")));
         }
     };
+    address
+        .and_then(|address| CheckedFile::new(file, &text, address))
+        .map_err(|error| failure_of(path, error))
+}
+
+fn settings(app: &App, file: CheckedFile) -> Outcome<Settings> {
     let target = app.target()?;
     // The ordinary client accepts answers from a server that is without its database, which a comparison must not.
     let client = charter_client::Client::builder(target.server).timeout(REQUEST_TIMEOUT).build()?;
     let client = client.with_secret(target.secret).with_reason(app.reason());
-    address.and_then(|address| Settings::new(file, address, client)).map_err(|error| failure_of(path, error))
+    Ok(Settings::new(file, client))
 }
 
 async fn follow(settings: Settings, args: &Args) -> Outcome {
@@ -128,14 +155,12 @@ fn print(app: &App, report: &Report) -> Outcome {
         };
         app.out.value(&serde_json::to_value(report).context("write the result")?, summary)?;
     }
-    if faults.is_empty() {
+    let count = faults.iter().filter(|fault| fault.concerns_access()).count();
+    if count == 0 {
         return Ok(Exit::Done);
     }
-    Err(Failure::error(format!(
-        "Charter can't equal the tables because of {}",
-        counted(faults.len(), "fault")
-    ))
-    .hint("correct the rows or the queries that the warnings name, and run the command again"))
+    Err(Failure::error(format!("Charter can't equal the tables because of {}", counted(count, "fault")))
+        .hint("correct the rows or the queries that the warnings name, and run the command again"))
 }
 
 fn failure_of(file: &Path, error: Error) -> Failure {

@@ -4,7 +4,7 @@ use crate::{
     api::{Reply, Statement},
     error::Error,
     item::Item,
-    report::Outcome,
+    report::{NAME_REPLACED, Outcome},
     tables::{INVALID_ROW, InvalidRows},
 };
 use std::collections::BTreeSet;
@@ -113,7 +113,7 @@ impl RefusedItem {
         let mut terms = item.terms();
         let value = terms.remove(&self.member);
         if value.is_some() && NAMES.contains(&self.member.as_str()) {
-            invalid.faults.push(item.fault(INVALID_ROW, detail));
+            invalid.faults.push(item.fault(NAME_REPLACED, detail));
             page.insert(self.index, item.with_terms(&terms));
             return;
         }

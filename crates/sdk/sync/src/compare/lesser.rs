@@ -2,7 +2,8 @@
 
 use super::dry_run::Differing;
 use crate::{
-    item::{Item, Kind},
+    item::{Item, Kind, text},
+    names::substitute_username,
     report::Outcome,
 };
 use serde_json::{Value, json};
@@ -11,11 +12,20 @@ use serde_json::{Value, json};
 pub(super) fn lesser_repairs(refused: &Differing) -> Vec<Item> {
     match (refused.item.kind, refused.item.is_removal) {
         (Kind::Object, false) => of_object(refused),
+        (Kind::User, false) => of_user(&refused.item).into_iter().collect(),
         (Kind::Deny, false) => of_deny(&refused.item),
         // The container may be a plain object, which was written before the tables were read.
         (Kind::Customer, true) => vec![Item::removal(Kind::Object, &refused.item.terms())],
         _ => Vec::new(),
     }
+}
+
+/// The username may be taken. A substitute also frees the user's earlier name, so two users can swap their names.
+fn of_user(user: &Item) -> Option<Item> {
+    let mut terms = user.terms();
+    let substitute = substitute_username(text(&terms, "username")?, &user.external_id());
+    terms.insert("username".to_owned(), substitute.into());
+    Some(user.with_terms(&terms))
 }
 
 /// A former owner must lose the object even if the new owner is refused. An object that can't move becomes private, so

@@ -1,8 +1,10 @@
 //! Makes Charter equal to the tables for one job.
 
 mod dry_run;
+mod failed_denies;
 mod lesser;
 mod order;
+mod removals;
 mod repairs;
 mod round;
 mod survey;
@@ -10,15 +12,15 @@ mod survey;
 pub(crate) use survey::{Pass, survey};
 
 use crate::{
-    api::Beginning,
     context::Context,
     error::Error,
-    item::Kind,
+    item::{Item, Kind},
     part::{Job, Part},
     report::{Difference, Report},
     tables::Reader,
 };
 use dry_run::Differing;
+use failed_denies::{DeniedUsers, is_admission};
 use repairs::{Repaired, Repairs};
 use round::{Findings, Round};
 use std::collections::BTreeSet;
@@ -33,6 +35,8 @@ pub(crate) struct Compared {
     pub(crate) next: Next,
     /// The other places in which Charter has grants or groups of the job's users.
     pub(crate) places_of_users: BTreeSet<Part>,
+    /// The users of a batch who are to become active. Each needs a job of their own, which brings their places along.
+    pub(crate) users_left_out: BTreeSet<Part>,
 }
 
 #[derive(Debug, Default)]
@@ -48,44 +52,90 @@ pub(crate) enum Next {
 
 /// The caller makes sure that no other job has one of this job's parts.
 pub(crate) async fn run(context: &Context, reader: &mut Reader, job: &Job) -> Result<Compared, Error> {
-    let mut compared = Compared { next: Next::Continue, ..Compared::default() };
+    let mut compared = Compared::default();
     for _ in 0..ROUNDS_MAX {
-        // All statements begin before the tables are read, so that the server leaves alone what changes afterwards.
-        let begin_repairs = async {
-            let Some(lock) = &context.lock else { return Ok(None) };
-            Ok(Some(Repairs::new(context.api().begin(&Beginning::default()).await?, lock)))
-        };
-        let (round, repairs) = tokio::try_join!(Round::begin(context, job), begin_repairs)?;
-        let mut findings = round.find(reader).await?;
-        compared.places_of_users = findings.places_of_users.difference(&job.parts).cloned().collect();
-        if findings.wider != *job {
-            if let Some(repairs) = repairs {
-                let first = before_widening(job, &mut findings);
-                compared.report.add(repairs.carry_out(first, false).await?.report);
+        compared.next = match run_round(context, reader, job, &mut compared).await {
+            Ok(next) => next,
+            Err(Error::TableReplaced(_)) => Next::Continue,
+            Err(error) if error.is_of_query() => {
+                reader.recover(&error).await?;
+                removals::take_access_away(context, reader, job).await?;
+                return Err(error);
             }
-            compared.report.faults.clear();
-            compared.next = Next::Widen(findings.wider);
-            break;
-        }
-        let Findings { found, is_all_new, has_postponed, .. } = findings;
-        compared.report.faults = found.invalid.faults;
-        let Some(repairs) = repairs else {
-            compared.report.differences = found.differing.into_iter().map(to_difference).collect();
-            compared.next = Next::Nothing;
-            break;
+            Err(error) => return Err(error),
         };
-        let Repaired { report, must_repeat, has_side_effects } =
-            repairs.carry_out(found.differing, is_all_new).await?;
-        // A refused or postponed repair may only have lacked another repair of this round.
-        let may_get_further =
-            report.repairs() > 0 && (has_side_effects || has_postponed || !report.faults.is_empty());
-        compared.report.add(report);
-        if !(may_get_further || must_repeat || found.is_incomplete) {
-            compared.next = Next::Nothing;
+        if !matches!(compared.next, Next::Continue) {
             break;
         }
     }
     Ok(compared)
+}
+
+async fn run_round(
+    context: &Context,
+    reader: &mut Reader,
+    job: &Job,
+    compared: &mut Compared,
+) -> Result<Next, Error> {
+    // All statements begin before the tables are read, so that the server leaves alone what changes afterwards.
+    let (round, repairs) = tokio::try_join!(Round::begin(context, job), Repairs::begin(context))?;
+    let mut findings = round.find(reader).await?;
+    compared.places_of_users = findings.places_of_users.difference(&job.parts).cloned().collect();
+    compared.users_left_out = std::mem::take(&mut findings.users_left_out);
+    if findings.wider != *job {
+        if let Some(mut repairs) = repairs {
+            repairs.carry_out(before_widening(job, &mut findings), false).await?;
+            compared.report.add(repairs.finish().report);
+        }
+        compared.report.faults.clear();
+        return Ok(Next::Widen(findings.wider));
+    }
+    compared.report.faults = std::mem::take(&mut findings.found.invalid.faults);
+    let Some(repairs) = repairs else {
+        compared.report.differences = findings.found.differing.into_iter().map(to_difference).collect();
+        return Ok(Next::Nothing);
+    };
+    repair(context, reader, job, repairs, findings, &mut compared.report).await
+}
+
+async fn repair(
+    context: &Context,
+    reader: &mut Reader,
+    job: &Job,
+    mut repairs: Repairs<'_>,
+    findings: Findings,
+    total: &mut Report,
+) -> Result<Next, Error> {
+    let Findings { found, absent, is_all_new, mut has_postponed, .. } = findings;
+    let mut differing = found.differing;
+    let mut failed_denies = found.invalid.failed_denies;
+    let is_waiting = !context.suspended().is_known()
+        && differing.extract_if(.., |it| order::activates_user(it)).count() > 0;
+    // A user comes in only after the denies that name them, because Charter may refuse such a deny.
+    if differing.iter().any(|it| is_admission(it) || order::activates_user(it)) {
+        let new_denies =
+            differing.iter().map(|it| &it.item).filter(|it| it.kind == Kind::Deny && !it.is_removal);
+        let unmade: Vec<Item> = new_denies.chain(&failed_denies).cloned().collect();
+        has_postponed |= DeniedUsers::of(context, reader, &unmade, &absent).await?.hold_back(&mut differing);
+    }
+    let refused = repairs.carry_out(differing, is_all_new).await?;
+    failed_denies.extend(refused.into_iter().filter(|it| it.kind == Kind::Deny && !it.is_removal));
+    let denied = DeniedUsers::of(context, reader, &failed_denies, &absent).await?;
+    repairs.carry_out(denied.removals(context), false).await?;
+
+    let Repaired { report, must_repeat, has_side_effects } = repairs.finish();
+    // A refused or postponed repair may only have lacked another repair of this round.
+    let may_get_further =
+        report.repairs() > 0 && (has_side_effects || has_postponed || !report.faults.is_empty());
+    total.add(report);
+    let users = denied.note_suspensions(context, job, !must_repeat);
+    if !users.is_subset(&job.parts) {
+        total.faults.clear();
+        return Ok(Next::Widen(Job { parts: &job.parts | &users, ..job.clone() }));
+    }
+    let is_finished =
+        !(may_get_further || must_repeat || found.is_incomplete || is_waiting) && users.is_empty();
+    Ok(if is_finished { Next::Nothing } else { Next::Continue })
 }
 
 /// Returns the repairs that don't wait for the wider job. A revocation never waits for another container, but the

@@ -58,10 +58,17 @@ pub(super) fn shutting_out(repair: &Differing) -> Option<Differing> {
         return None;
     }
     let terms = repair.item.terms();
-    let group = format!("{}/members", text(&terms, "customer")?);
-    let item =
-        Item::removal(Kind::GroupMember, &terms_of(json!({"group": group, "user": terms.get("user")})));
-    Some(Differing { item, outcome: Outcome::Removed, changed: Vec::new() })
+    Some(leaving_members(text(&terms, "customer")?, text(&terms, "user")?))
+}
+
+/// Returns the repair that takes a user out of the members of a customer, which is given as `<type>:<id>`.
+pub(super) fn leaving_members(customer: &str, user: &str) -> Differing {
+    let terms = terms_of(json!({"group": format!("{customer}/members"), "user": user}));
+    Differing {
+        item: Item::removal(Kind::GroupMember, &terms),
+        outcome: Outcome::Removed,
+        changed: Vec::new(),
+    }
 }
 
 /// Takes out the repairs that lift a deny while another deny with the same subject or scope is still to be made. The

@@ -6,11 +6,12 @@ use super::{
     order::in_order,
 };
 use crate::{
-    api::Statement,
+    api::{Beginning, Statement},
+    context::Context,
     database::Lock,
     error::Error,
     item::{Item, Kind},
-    report::{Outcome, Report},
+    report::{NAME_REPLACED, Outcome, Report},
     tables::InvalidRows,
 };
 use std::collections::HashMap;
@@ -33,25 +34,33 @@ pub(super) struct Repairs<'a> {
 }
 
 impl<'a> Repairs<'a> {
-    pub(super) fn new(statement: Statement<'a>, lock: &'a Lock) -> Self {
-        Self { statement, lock, done: Repaired::default() }
+    /// Returns `None` for a preview.
+    pub(super) async fn begin(context: &'a Context) -> Result<Option<Self>, Error> {
+        let Some(lock) = &context.lock else { return Ok(None) };
+        let statement = context.api().begin(&Beginning::default()).await?;
+        Ok(Some(Self { statement, lock, done: Repaired::default() }))
     }
 
+    /// Returns the items that were refused.
     pub(super) async fn carry_out(
-        mut self,
+        &mut self,
         differing: Vec<Differing>,
         is_all_new: bool,
-    ) -> Result<Repaired, Error> {
+    ) -> Result<Vec<Item>, Error> {
+        let mut all_refused = Vec::new();
         for page in in_order(differing, is_all_new).chunks(PAGE_ITEMS) {
-            let mut lesser = Vec::new();
-            for refused in self.send(page.iter().map(|it| it.item.clone()).collect(), true).await? {
-                lesser.extend(lesser_repairs(&refused));
-            }
+            let refused = self.send(page.iter().map(|it| it.item.clone()).collect(), true).await?;
+            let lesser: Vec<Item> = refused.iter().flat_map(lesser_repairs).collect();
             for page in lesser.chunks(PAGE_ITEMS) {
                 self.send(page.to_vec(), false).await?;
             }
+            all_refused.extend(refused.into_iter().map(|it| it.item));
         }
-        Ok(self.done)
+        Ok(all_refused)
+    }
+
+    pub(super) fn finish(self) -> Repaired {
+        self.done
     }
 
     /// Returns the repairs that were refused.
@@ -68,7 +77,8 @@ impl<'a> Repairs<'a> {
             other => other,
         })?;
         self.done.report.faults.extend(invalid.faults);
-        let mut refused = Vec::new();
+        let as_refused = |item| Differing { item, outcome: Outcome::Created, changed: Vec::new() };
+        let mut refused: Vec<Differing> = invalid.failed_denies.into_iter().map(as_refused).collect();
         let mut outcomes_of_users = HashMap::new();
         for reported in reply.differences {
             let item =
@@ -85,8 +95,12 @@ impl<'a> Repairs<'a> {
                     self.done.has_side_effects |= has_side_effects(&repair);
                 }
                 Some(refusal) if refusal.code == "stale" => self.done.must_repeat = true,
-                Some(refusal) if reports_refusals => {
-                    self.done.report.faults.push(repair.item.fault(&refusal.code, refusal.detail));
+                // A user who can't be given a substitute name either may be missing, or may not be active.
+                Some(refusal) if reports_refusals || repair.item.kind == Kind::User => {
+                    let is_of_name =
+                        reports_refusals && repair.item.kind == Kind::User && refusal.code == "name_taken";
+                    let code = if is_of_name { NAME_REPLACED } else { &refusal.code };
+                    self.done.report.faults.push(repair.item.fault(code, refusal.detail));
                     refused.push(repair);
                 }
                 Some(_) => {}

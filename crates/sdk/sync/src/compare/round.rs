@@ -39,6 +39,10 @@ pub(super) struct Findings {
     pub(super) wider: Job,
     /// The places in which Charter has grants or groups of the job's users.
     pub(super) places_of_users: BTreeSet<Part>,
+    /// The users of a batch whose activation was left out.
+    pub(super) users_left_out: BTreeSet<Part>,
+    /// The job's containers that no row describes.
+    pub(super) absent: BTreeSet<Part>,
     /// Whether Charter has none of the job's places yet.
     pub(super) is_all_new: bool,
     /// Whether a customer's removal waits until its moved objects have left, or a deny stays until another is made.
@@ -59,14 +63,17 @@ impl<'a> Round<'a> {
 
     pub(super) async fn find(mut self, reader: &mut Reader) -> Result<Findings, Error> {
         let mut snapshot = reader.read(self.job).await?;
+        self.deactivate_suspended_users(&mut snapshot);
+        let absent = self.replace_absent_containers(&mut snapshot);
         let mut findings = Findings {
             found: Found::default(),
             wider: self.job.clone(),
             places_of_users: BTreeSet::new(),
+            users_left_out: BTreeSet::new(),
+            absent: absent.clone(),
             is_all_new: self.places.iter().all(|place| !place.exists),
             has_postponed: false,
         };
-        let absent = self.replace_absent_containers(&mut snapshot);
         self.compare_users(&mut snapshot, &mut findings).await?;
         self.compare_places(&mut snapshot, &mut findings.found).await?;
         if self.context.lock.is_some() {
@@ -86,6 +93,20 @@ impl<'a> Round<'a> {
         Ok(findings)
     }
 
+    /// A user who is suspended in place of a deny counts as inactive, whatever their row says.
+    fn deactivate_suspended_users(&self, snapshot: &mut Snapshot) {
+        let suspended = self.context.suspended();
+        if suspended.is_empty() {
+            return;
+        }
+        let users = snapshot.users.items.iter_mut().chain(&mut snapshot.named_users);
+        for user in users.filter(|user| !user.is_removal && suspended.has(&user.external_id())) {
+            let mut terms = user.terms();
+            terms.insert("active".to_owned(), false.into());
+            *user = user.with_terms(&terms);
+        }
+    }
+
     /// A container that has no row of its own is removed, even if other rows still name it. Returns such containers.
     fn replace_absent_containers(&self, snapshot: &mut Snapshot) -> BTreeSet<Part> {
         let file = self.context.file();
@@ -95,8 +116,8 @@ impl<'a> Round<'a> {
             let Some(id) = part.container() else { continue };
             if !content.has_object(&file.container_reference(id)) {
                 let terms = terms_of(json!({"type": file.container_type, "external_id": id}));
-                content.items = vec![Item::removal(kind, &terms)];
-                content.invalid = crate::tables::InvalidRows::default();
+                content.leave_out_all(id);
+                content.items.push(Item::removal(kind, &terms));
                 absent.insert(part.clone());
             }
         }
@@ -122,6 +143,10 @@ impl<'a> Round<'a> {
             }
             None => BTreeSet::from([Part::Rest]),
         };
+        if self.context.lock.is_some() && self.places.is_empty() && self.job.parts.len() > 1 {
+            let activations = found.differing.extract_if(.., |it| activates_user(it));
+            findings.users_left_out = activations.map(|it| Part::User(it.item.external_id())).collect();
+        }
         let activated: Vec<&Differing> = found.differing.iter().filter(|it| activates_user(it)).collect();
         if self.context.lock.is_some() && !activated.is_empty() {
             findings.wider.restored.extend(activated.iter().map(|it| it.item.external_id()));
@@ -228,7 +253,19 @@ async fn begin_place<'a>(context: &'a Context, part: &Part) -> Result<OfPlace<'a
     let kinds = [(Source::Groups, "group"), (Source::Members, "member"), (Source::Grants, "grant")];
     let kinds = kinds.into_iter().filter(|(source, _)| file.has(source)).map(|(_, kind)| kind).collect();
     let beginning = Beginning { container, types: types.into_iter().collect(), kinds, ..dry_run(context) };
-    match context.api().begin(&beginning).await {
+    let (statement, exists) = match begin_container(context, &beginning).await? {
+        Some(statement) => (statement, true),
+        None => (context.api().begin(&dry_run(context)).await?, false),
+    };
+    Ok(OfPlace { part: part.clone(), statement, exists })
+}
+
+/// Returns `None` if Charter lacks the container.
+pub(super) async fn begin_container<'a>(
+    context: &'a Context,
+    beginning: &Beginning<'_>,
+) -> Result<Option<Statement<'a>>, Error> {
+    match context.api().begin(beginning).await {
         Ok(statement) if beginning.container.is_some() && statement.container == context.folder => {
             let cause = format!(
                 "`{}` is the application's own folder, and can't be one of its containers",
@@ -236,13 +273,12 @@ async fn begin_place<'a>(context: &'a Context, part: &Part) -> Result<OfPlace<'a
             );
             Err(Error::Query { query: "container".to_owned(), cause })
         }
-        Ok(statement) => Ok(OfPlace { part: part.clone(), statement, exists: true }),
+        Ok(statement) => Ok(Some(statement)),
         Err(Error::Charter(charter_client::Error::Refused(refusal)))
             if refusal.status.is_client_error()
                 && refusal.problem.get("field").is_some_and(|it| it == "container") =>
         {
-            let statement = context.api().begin(&dry_run(context)).await?;
-            Ok(OfPlace { part: part.clone(), statement, exists: false })
+            Ok(None)
         }
         Err(error) => Err(error),
     }

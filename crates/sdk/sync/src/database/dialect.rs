@@ -15,47 +15,24 @@ pub(crate) enum KeyForm {
     Integer,
     Uuid,
     Text,
-    /// SQLite's columns have no fixed type.
-    TextOrInteger,
+    /// SQLite's columns have no fixed type, so a key may be stored as a number, as text or as bytes.
+    Any,
 }
 
 impl Dialect {
-    /// Returns the statements that prepare each connection.
-    pub(super) const fn settings(self) -> &'static [&'static str] {
-        match self {
-            // Without row security, a query fails where a policy would hide rows. Hidden rows would count as deleted.
-            Self::Postgres => &["SET row_security = off; SET TIME ZONE 'UTC'; SET DateStyle = ISO"],
-            Self::MySql => &["SET SESSION TRANSACTION ISOLATION LEVEL REPEATABLE READ"],
-            Self::Sqlite => &[],
-        }
+    pub(crate) fn create_marks(self, table: &str) -> String {
+        let columns = match self {
+            Self::Postgres => "id bigserial PRIMARY KEY, changed text",
+            Self::MySql => "id bigint AUTO_INCREMENT PRIMARY KEY, changed varbinary(1200)",
+            Self::Sqlite => "id integer PRIMARY KEY AUTOINCREMENT, changed text",
+        };
+        format!("CREATE TABLE IF NOT EXISTS {table} ({columns})")
     }
 
-    /// Returns the statement that begins a transaction in which all queries see the same commits.
-    pub(crate) const fn begin_snapshot(self) -> &'static str {
-        match self {
-            Self::Postgres => "BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY",
-            Self::MySql => "START TRANSACTION WITH CONSISTENT SNAPSHOT, READ ONLY",
-            Self::Sqlite => "BEGIN",
-        }
-    }
-
-    pub(crate) const fn create_marks(self) -> &'static str {
-        match self {
-            Self::Postgres => {
-                "CREATE TABLE IF NOT EXISTS charter_marks (id bigserial PRIMARY KEY, changed text)"
-            }
-            Self::MySql => {
-                "CREATE TABLE IF NOT EXISTS charter_marks (id bigint AUTO_INCREMENT PRIMARY KEY, changed varbinary(1200))"
-            }
-            Self::Sqlite => {
-                "CREATE TABLE IF NOT EXISTS charter_marks (id integer PRIMARY KEY AUTOINCREMENT, changed text)"
-            }
-        }
-    }
-
-    /// Quotes the name of a column, which consists of letters and `_`.
-    pub(crate) fn column(self, name: &str) -> String {
-        if self == Self::MySql { format!("`{name}`") } else { format!("\"{name}\"") }
+    /// Quotes the name of a column, a table or a role.
+    pub(crate) fn quoted(self, name: &str) -> String {
+        let quote = if self == Self::MySql { "`" } else { "\"" };
+        format!("{quote}{}{quote}", name.replace(quote, &quote.repeat(2)))
     }
 
     /// Writes a text so that no setting of the database changes its meaning.
@@ -76,7 +53,9 @@ impl Dialect {
             KeyForm::Integer => integer.into_iter().collect(),
             KeyForm::Uuid if !Uuid::try_parse(key).is_ok_and(|uuid| uuid.to_string() == key) => Vec::new(),
             KeyForm::Uuid | KeyForm::Text => vec![self.text(key)],
-            KeyForm::TextOrInteger => integer.into_iter().chain([self.text(key)]).collect(),
+            KeyForm::Any => {
+                integer.into_iter().chain([self.text(key), format!("X'{}'", hex::encode(key))]).collect()
+            }
         }
     }
 }
@@ -92,7 +71,7 @@ mod tests {
             assert!(Dialect::Postgres.key(KeyForm::Integer, key).is_empty(), "{key}");
             assert!(Dialect::Postgres.key(KeyForm::Uuid, key).is_empty(), "{key}");
         }
-        assert_eq!(Dialect::Sqlite.key(KeyForm::TextOrInteger, "7"), ["7", "'7'"]);
+        assert_eq!(Dialect::Sqlite.key(KeyForm::Any, "7"), ["7", "'7'", "X'37'"]);
     }
 
     #[test]

@@ -1,8 +1,8 @@
-//! The lock that lets only one copy work on a database. A slower copy could otherwise grant again what a faster copy
-//! has revoked. The lock ends with its connection, so a killed copy leaves no lock behind.
+//! The locks that let only one copy work on a table of marks. A slower copy could otherwise grant again what a faster
+//! copy has revoked. A lock ends with its connection, so a killed copy leaves no lock behind.
 
-use super::{Address, Connection, Dialect, Failure, Target};
-use crate::error::Error;
+use super::{Address, Connection, Dialect, Failure, Patience, address::Target};
+use crate::{error::Error, file::DEFAULT_MARKS, names::short_hash};
 use std::{
     fs::{File, TryLockError},
     path::Path,
@@ -10,60 +10,106 @@ use std::{
 };
 use tokio::sync::{Mutex, MutexGuard};
 
-const STATEMENT_TIMEOUT: Duration = Duration::from_secs(10);
+const PATIENCE: Patience =
+    Patience { for_statement: Duration::from_secs(10), for_lock: Duration::from_secs(5) };
 
-/// Each schema has a table of marks of its own, and so a lock of its own. The first number is arbitrary.
-const TAKE_IN_POSTGRES: &str =
-    "SELECT pg_try_advisory_lock(1667785074, hashtext(coalesce(current_schema(), '')))::int";
-const HELD_IN_POSTGRES: &str = "SELECT count(*) FROM pg_locks \
-    WHERE locktype = 'advisory' AND classid = 1667785074 AND pid = pg_backend_pid() AND granted";
-const TAKE_IN_MYSQL: &str = "SELECT GET_LOCK(LEFT(CONCAT('charter_sync.', DATABASE()), 64), 0)";
-const HELD_IN_MYSQL: &str =
-    "SELECT IS_USED_LOCK(LEFT(CONCAT('charter_sync.', DATABASE()), 64)) = CONNECTION_ID()";
+/// With these settings, the database frees the locks of a copy that is paused, or whose machine has vanished. The
+/// connection has a session of its own, because a pool was refused before.
+const SETTINGS_IN_POSTGRES: &str = "SET tcp_keepalives_idle = 10; SET tcp_keepalives_interval = 5; \
+    SET tcp_keepalives_count = 3; SET row_security = off; SET default_transaction_isolation = 'read committed'; \
+    SELECT set_config(name, '15s', false) FROM pg_catalog.pg_settings WHERE name = 'idle_session_timeout'";
+const SETTINGS_IN_MYSQL: &str = "SET SESSION wait_timeout = 15";
 
-/// With these settings, the database frees the lock of a copy whose machine has vanished within half a minute.
-const NOTICE_IN_POSTGRES: &str =
-    "SET tcp_keepalives_idle = 10; SET tcp_keepalives_interval = 5; SET tcp_keepalives_count = 3";
-const NOTICE_IN_MYSQL: &str = "SET SESSION wait_timeout = 30";
+/// An arbitrary number, which tells the advisory locks of this command from the application's own.
+const CLASS_IN_POSTGRES: u32 = 1_667_785_074;
 
-/// A connection that may hold the lock. It also reads and writes the marks.
+/// Who works on the table of marks.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Holder {
+    ThisCopy,
+    OtherCopy,
+    /// A command that feeds another application or installation, and so would delete marks that this copy needs.
+    OtherApplication,
+}
+
+/// A connection that may hold the locks. It also reads and writes the marks.
 pub(crate) struct Lock {
     connection: Mutex<Connection>,
+    of_application: NamedLock,
+    of_table: NamedLock,
+}
+
+struct NamedLock {
+    /// What the name of this lock adds to the name of the schema or the database.
+    ending: String,
     /// SQLite has no lock that leaves the database usable, so a file beside the database is locked.
     file: Option<File>,
 }
 
 impl Lock {
-    /// Connects, without taking the lock yet.
-    pub(crate) async fn connect(address: &Address) -> Result<Self, Error> {
-        let mut connection = Connection::open(address, STATEMENT_TIMEOUT).await?;
-        let mut file = None;
-        match &address.0 {
-            Target::Postgres(_) => connection.execute(NOTICE_IN_POSTGRES).await?,
-            Target::MySql(_) => connection.execute(NOTICE_IN_MYSQL).await?,
-            Target::Sqlite(path) => file = Some(file_beside(path)?),
+    /// Connects, without taking the locks yet. `application` is an id that no other installation has.
+    pub(crate) async fn connect(address: &Address, marks: &str, application: &str) -> Result<Self, Error> {
+        let mut connection = Connection::open(address, PATIENCE).await?;
+        connection.require_own_session(address).await?;
+        connection.require_primary_after("").await?;
+        match connection.dialect() {
+            Dialect::Postgres => connection.execute(SETTINGS_IN_POSTGRES).await?,
+            Dialect::MySql => connection.execute(SETTINGS_IN_MYSQL).await?,
+            Dialect::Sqlite => {}
         }
-        Ok(Self { connection: Mutex::new(connection), file })
+        let named = |ending: String| {
+            let file = match &address.0 {
+                Target::Sqlite(path) => Some(file_beside(path, &ending)?),
+                Target::Postgres(_) | Target::MySql(_) => None,
+            };
+            Ok::<_, Error>(NamedLock { ending, file })
+        };
+        let of_table = if marks == DEFAULT_MARKS { String::new() } else { format!("-{}", short_hash(marks)) };
+        Ok(Self {
+            connection: Mutex::new(connection),
+            of_application: named(format!("-{}", short_hash(&format!("{marks} {application}"))))?,
+            of_table: named(of_table)?,
+        })
     }
 
-    /// Returns whether this copy has got the lock.
-    pub(crate) async fn try_take(&self) -> Result<bool, Error> {
-        match self.file.as_ref().map(File::try_lock) {
+    /// Takes the locks if they are free, and returns who holds them.
+    pub(crate) async fn try_take(&self) -> Result<Holder, Error> {
+        if !self.try_take_one(&self.of_application).await? {
+            return Ok(Holder::OtherCopy);
+        }
+        Ok(if self.try_take_one(&self.of_table).await? { Holder::ThisCopy } else { Holder::OtherApplication })
+    }
+
+    async fn try_take_one(&self, lock: &NamedLock) -> Result<bool, Error> {
+        match lock.file.as_ref().map(File::try_lock) {
             Some(Ok(())) => Ok(true),
             Some(Err(TryLockError::WouldBlock)) => Ok(false),
             Some(Err(TryLockError::Error(error))) => {
                 Err(Error::Database(format!("can't lock a file: {error}")))
             }
-            None => Ok(self.is_true(TAKE_IN_POSTGRES, TAKE_IN_MYSQL).await?),
+            None => {
+                let in_postgres = format!(
+                    "SELECT pg_try_advisory_lock({CLASS_IN_POSTGRES}, hashtext(coalesce(current_schema(), '') || '{}'))::int",
+                    lock.ending
+                );
+                Ok(self
+                    .is_true(&in_postgres, &format!("SELECT GET_LOCK({}, 0)", lock.name_in_mysql()))
+                    .await?)
+            }
         }
     }
 
-    /// Requires that this copy still has the lock.
+    /// Requires that this copy still has the locks.
     pub(crate) async fn confirm(&self) -> Result<(), Error> {
-        if self.file.is_some() {
+        if self.of_table.file.is_some() {
             return Ok(());
         }
-        match self.is_true(HELD_IN_POSTGRES, HELD_IN_MYSQL).await {
+        let in_postgres = format!(
+            "SELECT (count(*) = 2)::int FROM pg_locks \
+             WHERE locktype = 'advisory' AND classid = {CLASS_IN_POSTGRES} AND pid = pg_backend_pid() AND granted"
+        );
+        let in_mysql = format!("SELECT IS_USED_LOCK({}) = CONNECTION_ID()", self.of_table.name_in_mysql());
+        match self.is_true(&in_postgres, &in_mysql).await {
             Ok(true) => Ok(()),
             Ok(false) => {
                 Err(Error::LockLost("connect to the database directly, and not through a pool".to_owned()))
@@ -83,11 +129,17 @@ impl Lock {
     }
 }
 
+impl NamedLock {
+    fn name_in_mysql(&self) -> String {
+        format!("LEFT(CONCAT('charter_sync{}.', DATABASE()), 64)", self.ending)
+    }
+}
+
 /// The path is resolved first, so that copies which name the database differently lock the same file.
-fn file_beside(database: &Path) -> Result<File, Error> {
+fn file_beside(database: &Path, ending: &str) -> Result<File, Error> {
     let open = || {
         let mut path = database.canonicalize()?.into_os_string();
-        path.push("-charter-sync");
+        path.push(format!("-charter-sync{ending}"));
         File::options().create(true).append(true).open(path)
     };
     open().map_err(|error| {

@@ -1,53 +1,29 @@
 //! Connections to PostgreSQL, MySQL and SQLite, behind one interface in which every value is text.
 
+mod address;
 mod dialect;
 mod lock;
 mod servers;
+mod snapshot;
 mod sqlite;
 
+pub use address::Address;
 pub(crate) use dialect::{Dialect, KeyForm};
-pub(crate) use lock::Lock;
+pub(crate) use lock::{Holder, Lock};
 
 use crate::error::Error;
-use sqlx::{MySqlConnection, PgConnection, mysql::MySqlConnectOptions, postgres::PgConnectOptions};
-use std::{
-    path::{Path, PathBuf},
-    time::Duration,
-};
+use address::Target;
+use sqlx::{MySqlConnection, PgConnection};
+use std::time::Duration;
 
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// Where the application's database is. It can hold a password, so it can't be printed.
-#[derive(Clone)]
-pub struct Address(Target);
-
-#[derive(Clone)]
-enum Target {
-    Postgres(Box<PgConnectOptions>),
-    MySql(Box<MySqlConnectOptions>),
-    Sqlite(PathBuf),
-}
-
-impl Address {
-    /// Reads an address. A relative path of SQLite begins at `folder`.
-    pub fn parse(text: &str, folder: &Path) -> Result<Self, Error> {
-        let invalid =
-            |error: sqlx::Error| Error::File(format!("the address of the database is invalid: {error}"));
-        let text = text.trim();
-        let target = match text.split_once(':') {
-            Some(("postgres" | "postgresql", _)) => {
-                Target::Postgres(Box::new(text.parse().map_err(invalid)?))
-            }
-            Some(("mysql" | "mariadb", _)) => Target::MySql(Box::new(text.parse().map_err(invalid)?)),
-            Some(("sqlite", path)) => Target::Sqlite(folder.join(path.strip_prefix("//").unwrap_or(path))),
-            _ => {
-                let rule =
-                    "the address of the database must begin with `postgres://`, `mysql://` or `sqlite:`";
-                return Err(Error::File(rule.to_owned()));
-            }
-        };
-        Ok(Self(target))
-    }
+/// How long a connection waits.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Patience {
+    pub(crate) for_statement: Duration,
+    /// For a table that another transaction has locked.
+    pub(crate) for_lock: Duration,
 }
 
 /// A value as the database prints it. `None` is NULL.
@@ -58,6 +34,8 @@ pub(crate) type Cell = Option<Vec<u8>>;
 pub(crate) struct Column {
     pub(crate) name: String,
     pub(crate) form: KeyForm,
+    /// Whether the database prints the values with spaces at their end, which it drops when it joins texts.
+    pub(crate) is_padded: bool,
 }
 
 /// Why the database did not carry out a statement.
@@ -66,6 +44,9 @@ pub(crate) enum Failure {
     /// The database has refused this statement, and would take other statements.
     #[error("{0}")]
     Statement(String),
+    /// The statement has waited too long for a table.
+    #[error("{0}")]
+    Locked(String),
     #[error("{0}")]
     Connection(String),
 }
@@ -78,8 +59,8 @@ impl From<Failure> for Error {
 
 pub(crate) struct Connection {
     driver: Driver,
-    /// How long one statement may take.
-    timeout: Duration,
+    patience: Patience,
+    is_in_snapshot: bool,
 }
 
 enum Driver {
@@ -89,7 +70,7 @@ enum Driver {
 }
 
 impl Connection {
-    pub(crate) async fn open(address: &Address, timeout: Duration) -> Result<Self, Failure> {
+    pub(crate) async fn open(address: &Address, patience: Patience) -> Result<Self, Failure> {
         let driver = match &address.0 {
             Target::Postgres(options) => {
                 Driver::Postgres(within(CONNECT_TIMEOUT, servers::postgres(options)).await?)
@@ -97,11 +78,29 @@ impl Connection {
             Target::MySql(options) => Driver::MySql(within(CONNECT_TIMEOUT, servers::mysql(options)).await?),
             Target::Sqlite(path) => Driver::Sqlite(sqlite::open(path)?),
         };
-        let mut connection = Self { driver, timeout };
-        for statement in connection.dialect().settings() {
-            connection.execute(statement).await?;
+        let mut connection = Self { driver, patience, is_in_snapshot: false };
+        if connection.dialect() == Dialect::MySql {
+            connection.set_up_mysql().await?;
         }
         Ok(connection)
+    }
+
+    /// Refuses a pool that shares PostgreSQL's sessions between its clients. Locks and prepared statements belong to a
+    /// session, and would reach the application's own connections.
+    pub(crate) async fn require_own_session(&mut self, address: &Address) -> Result<(), Error> {
+        if self.dialect() != Dialect::Postgres {
+            return Ok(());
+        }
+        let question = "SELECT pg_catalog.pg_backend_pid()";
+        let before = self.texts(question).await?;
+        let mut second = Self::open(address, self.patience).await?;
+        let of_second = [second.texts(question).await?, second.texts(question).await?];
+        let after = self.texts(question).await?;
+        if before == after && of_second.iter().all(|it| *it != before && Some(it) == of_second.first()) {
+            return Ok(());
+        }
+        let advice = "the address leads to a pool such as PgBouncer that shares its sessions: connect to the database itself";
+        Err(Error::File(advice.to_owned()))
     }
 
     pub(crate) const fn dialect(&self) -> Dialect {
@@ -119,8 +118,12 @@ impl Connection {
         each: &mut (dyn FnMut(Vec<Cell>) + Send),
     ) -> Result<(), Failure> {
         match &mut self.driver {
-            Driver::Postgres(it) => within(self.timeout, servers::postgres_rows(it, sql, each)).await,
-            Driver::MySql(it) => within(self.timeout, servers::mysql_rows(it, sql, each)).await,
+            Driver::Postgres(it) => {
+                within(self.patience.for_statement, servers::postgres_rows(it, sql, each)).await
+            }
+            Driver::MySql(it) => {
+                within(self.patience.for_statement, servers::mysql_rows(it, sql, each)).await
+            }
             Driver::Sqlite(it) => sqlite::rows(it, sql, each),
         }
     }
@@ -140,8 +143,10 @@ impl Connection {
     /// Returns the columns of a query without running it.
     pub(crate) async fn columns(&mut self, sql: &str) -> Result<Vec<Column>, Failure> {
         match &mut self.driver {
-            Driver::Postgres(it) => within(self.timeout, servers::postgres_columns(it, sql)).await,
-            Driver::MySql(it) => within(self.timeout, servers::mysql_columns(it, sql)).await,
+            Driver::Postgres(it) => {
+                within(self.patience.for_statement, servers::postgres_columns(it, sql)).await
+            }
+            Driver::MySql(it) => within(self.patience.for_statement, servers::mysql_columns(it, sql)).await,
             Driver::Sqlite(it) => sqlite::columns(it, sql),
         }
     }

@@ -49,7 +49,7 @@ pub(super) fn rows(
 pub(super) fn columns(connection: &mut Connection, sql: &str) -> Result<Vec<Column>, Failure> {
     block_in_place(|| {
         let statement = connection.prepare(sql)?;
-        let column = |name: &str| Column { name: name.to_owned(), form: KeyForm::TextOrInteger };
+        let column = |name: &str| Column { name: name.to_owned(), form: KeyForm::Any, is_padded: false };
         Ok(statement.column_names().map(column).collect())
     })
 }

@@ -54,7 +54,8 @@ impl Faults {
             log(faults);
         }
         if !faults.is_empty() {
-            self.by_job.insert(parts.clone(), Known { count: faults.len(), hash, pass: self.pass });
+            let count = faults.iter().filter(|fault| fault.concerns_access()).count();
+            self.by_job.insert(parts.clone(), Known { count, hash, pass: self.pass });
         }
         self.publish();
     }

@@ -3,38 +3,67 @@
 //! No two jobs with the same part run at once. Otherwise the job with the older snapshot could finish last, and bring
 //! back what the other job has removed.
 
+mod backlog;
 #[cfg(test)]
 mod tests;
 
-use crate::{
-    marks::Marked,
-    part::{Job, Part},
-};
+pub(crate) use backlog::Waiting;
+
+use crate::part::{Job, Part};
+use backlog::{Backlog, End};
 use std::{
-    collections::{BTreeSet, VecDeque},
+    collections::{BTreeMap, BTreeSet, VecDeque},
     time::Instant,
 };
 
+/// How many users one job compares.
+pub(crate) const USERS_IN_JOB: usize = 500;
+/// A job for the newest marks is smaller, so that its worker is soon free for the next mark.
+const NEWEST_USERS_IN_JOB: usize = 50;
+
+/// What a worker works on. Two workers are reserved, so that no backlog and no slow query delays a revocation.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Lane {
+    /// The oldest marks, and then the jobs of a pass.
+    Ordinary,
+    /// The newest marks of users, whose jobs read no other table than the users'.
+    Users,
+    Newest,
+}
+
 /// A job, with the reason why it runs.
-#[derive(Debug, Clone)]
+#[derive(Debug)]
 pub(crate) struct Task {
     pub(crate) job: Job,
     /// The parts that the job had before it was widened.
     pub(crate) origin: BTreeSet<Part>,
-    /// The mark that the job takes care of. A task without a mark belongs to a pass, or repeats a refused repair.
-    pub(crate) marked: Option<Marked>,
+    /// The marks that the job takes care of. A task without marks belongs to a pass, or repeats a refused repair.
+    pub(crate) marks: BTreeMap<Part, Waiting>,
     /// How often the task has failed or has left faults.
     pub(crate) setbacks: u32,
 }
 
 impl Task {
-    pub(crate) fn new(job: Job, marked: Option<Marked>) -> Self {
-        Self { origin: job.parts.clone(), job, marked, setbacks: 0 }
+    pub(crate) fn unmarked(job: Job) -> Self {
+        Self { origin: job.parts.clone(), job, marks: BTreeMap::new(), setbacks: 0 }
+    }
+
+    pub(crate) fn is_marked(&self) -> bool {
+        !self.marks.is_empty()
+    }
+
+    /// Returns a task for some of this task's own parts, which takes their marks along.
+    pub(crate) fn split_off(&mut self, parts: BTreeSet<Part>) -> Self {
+        let marks = parts.iter().filter_map(|part| self.marks.remove_entry(part)).collect();
+        Self { marks, setbacks: self.setbacks, ..Self::unmarked(Job::of(parts)) }
     }
 }
 
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub(crate) struct Schedule {
+    users: Backlog,
+    places: Backlog,
+    /// The tasks with marks that have run before, and may start again now.
     marked: VecDeque<Task>,
     /// The tasks without a mark that may start now.
     unmarked: VecDeque<Task>,
@@ -48,27 +77,29 @@ pub(crate) struct Schedule {
 }
 
 impl Schedule {
-    pub(crate) const fn new(unmarked_at_once: usize) -> Self {
-        Self {
-            marked: VecDeque::new(),
-            unmarked: VecDeque::new(),
-            phases: VecDeque::new(),
-            delayed: Vec::new(),
-            running: BTreeSet::new(),
-            running_unmarked: 0,
-            unmarked_at_once,
-        }
+    pub(crate) fn new(unmarked_at_once: usize) -> Self {
+        Self { unmarked_at_once, ..Self::default() }
     }
 
     /// Begins a pass. It takes the place of the repetitions that wait, because it compares everything.
     pub(crate) fn begin_pass(&mut self, phases: Vec<Vec<Job>>) {
         self.phases = phases.into();
-        self.delayed.retain(|(_, task)| task.marked.is_some() || task.setbacks == 0);
+        self.delayed.retain(|(_, task)| task.is_marked() || task.setbacks == 0);
     }
 
     /// Whether a task without a mark is running, or may start now or in a later phase.
     pub(crate) fn has_unmarked(&self) -> bool {
         self.running_unmarked > 0 || !self.unmarked.is_empty() || !self.phases.is_empty()
+    }
+
+    pub(crate) fn add_marks(&mut self, part: Part, waiting: Waiting) {
+        let backlog = if part.user().is_some() { &mut self.users } else { &mut self.places };
+        backlog.add(part, waiting);
+    }
+
+    /// Whether a mark of this part waits, or a job for it runs.
+    pub(crate) fn concerns(&self, part: &Part) -> bool {
+        self.users.has(part) || self.places.has(part) || self.running.contains(part)
     }
 
     pub(crate) fn push_back(&mut self, task: Task) {
@@ -79,14 +110,21 @@ impl Schedule {
         self.queue_of(&task).push_front(task);
     }
 
-    /// Lets a task start at a later time. A task without a mark replaces an equal task that waits.
-    pub(crate) fn delay(&mut self, task: Task, until: Instant) {
-        let is_replaced = |other: &Task| {
-            other.marked.is_none()
-                && other.origin == task.origin
+    /// Lets a task start at a later time. It takes the place, and the marks, of an equal task that waits.
+    pub(crate) fn delay(&mut self, mut task: Task, until: Instant) {
+        let is_equal = |(_, other): &(Instant, Task)| {
+            other.is_marked() == task.is_marked()
                 && (other.setbacks == 0) == (task.setbacks == 0)
+                && other.origin == task.origin
         };
-        self.delayed.retain(|(_, other)| task.marked.is_some() || !is_replaced(other));
+        if let Some(index) = self.delayed.iter().position(is_equal) {
+            for (part, earlier) in self.delayed.swap_remove(index).1.marks {
+                match task.marks.get_mut(&part) {
+                    Some(waiting) => waiting.add(earlier),
+                    None => _ = task.marks.insert(part, earlier),
+                }
+            }
+        }
         self.delayed.push((until, task));
     }
 
@@ -97,36 +135,70 @@ impl Schedule {
         due.into_iter().for_each(|task| self.push_back(task));
     }
 
-    /// Returns the next task that may run, and holds its parts until [`Self::finish`].
-    pub(crate) fn start(&mut self) -> Option<Task> {
-        while self.unmarked.is_empty() && self.running_unmarked == 0 {
-            let Some(jobs) = self.phases.pop_front() else { break };
-            self.unmarked = jobs.into_iter().map(|job| Task::new(job, None)).collect();
-        }
-        let task = match first_free(&self.marked, &self.running) {
-            Some(index) => self.marked.remove(index)?,
-            None if self.running_unmarked < self.unmarked_at_once => {
-                let task = self.unmarked.remove(first_free(&self.unmarked, &self.running)?)?;
-                self.running_unmarked += 1;
-                task
-            }
-            None => return None,
-        };
+    /// Returns the next task that may run in a lane, and holds its parts until [`Self::finish`].
+    pub(crate) fn start(&mut self, lane: Lane) -> Option<Task> {
+        let task = match lane {
+            Lane::Ordinary => first_free(&self.marked, &self.running)
+                .and_then(|index| self.marked.remove(index))
+                .or_else(|| self.take_marks(End::Oldest, lane))
+                .or_else(|| self.take_unmarked()),
+            Lane::Users | Lane::Newest => self.take_marks(End::Newest, lane),
+        }?;
         self.running.extend(task.job.parts.iter().cloned());
+        Some(task)
+    }
+
+    /// Makes a task of the place or the users at one end of the backlog.
+    fn take_marks(&mut self, end: End, lane: Lane) -> Option<Task> {
+        // A widened task waits at the front, and must get all of its parts at some time.
+        let widened = || self.marked.iter().take_while(|task| task.job.parts != task.origin);
+        let is_free = |(_, part): &&(i64, Part)| {
+            !self.running.contains(part) && !widened().any(|task| task.job.parts.contains(part))
+        };
+        let count = if end == End::Oldest { USERS_IN_JOB } else { NEWEST_USERS_IN_JOB };
+        let mut users = self.users.in_order(end).filter(is_free).take(count).peekable();
+        let place =
+            self.places.in_order(end).find(is_free).filter(|(place_id, _)| match (lane, users.peek()) {
+                (Lane::Users, _) => false,
+                (_, None) => true,
+                (_, Some((user_id, _))) => (place_id < user_id) == (end == End::Oldest),
+            });
+        let parts: Vec<Part> = match place {
+            Some((_, part)) => vec![part.clone()],
+            None => users.by_ref().map(|(_, part)| part.clone()).collect(),
+        };
+        drop(users);
+        let mut task = Task::unmarked(Job::of(parts.iter().cloned()));
+        for part in parts {
+            let waiting = self.users.remove(&part).or_else(|| self.places.remove(&part))?;
+            task.marks.insert(part, waiting);
+        }
+        task.is_marked().then_some(task)
+    }
+
+    fn take_unmarked(&mut self) -> Option<Task> {
+        while self.unmarked.is_empty() && self.running_unmarked == 0 {
+            self.unmarked = self.phases.pop_front()?.into_iter().map(Task::unmarked).collect();
+        }
+        if self.running_unmarked >= self.unmarked_at_once {
+            return None;
+        }
+        let task = self.unmarked.remove(first_free(&self.unmarked, &self.running)?)?;
+        self.running_unmarked += 1;
         Some(task)
     }
 
     pub(crate) fn finish(&mut self, task: &Task) {
         self.running.retain(|part| !task.job.parts.contains(part));
-        self.running_unmarked -= usize::from(task.marked.is_none());
+        self.running_unmarked -= usize::from(!task.is_marked());
     }
 
     pub(crate) const fn running(&self) -> &BTreeSet<Part> {
         &self.running
     }
 
-    const fn queue_of(&mut self, task: &Task) -> &mut VecDeque<Task> {
-        if task.marked.is_some() { &mut self.marked } else { &mut self.unmarked }
+    fn queue_of(&mut self, task: &Task) -> &mut VecDeque<Task> {
+        if task.is_marked() { &mut self.marked } else { &mut self.unmarked }
     }
 }
 

@@ -1,6 +1,6 @@
 //! What the tables have for one part, in the order in which it can be created.
 
-use super::rows::Row;
+use super::rows::{INVALID_ROW, Row};
 use crate::{
     file::Queries,
     item::{Item, Kind, text},
@@ -10,7 +10,7 @@ use crate::{
 use chrono::{SecondsFormat, Utc};
 use std::{
     cmp::Reverse,
-    collections::{BTreeMap, HashMap, HashSet},
+    collections::{BTreeMap, BTreeSet, HashMap, HashSet},
 };
 
 /// The server allows no deeper tree, and a cycle of parents ends here.
@@ -24,12 +24,15 @@ pub(crate) struct InvalidRows {
     pub(crate) lacks_row: bool,
     /// Whether a row that may be a deny was left out or lacks a value, so that no deny is removed.
     pub(crate) lacks_deny: bool,
+    /// The denies that are not stated, or that may reach less than their rows say.
+    pub(crate) failed_denies: Vec<Item>,
 }
 
 impl InvalidRows {
     pub(crate) fn leave_out(&mut self, item: &Item, fault: Fault) {
         self.lacks_row |= item.kind != Kind::User;
         self.lacks_deny |= item.kind == Kind::Deny;
+        self.failed_denies.extend((item.kind == Kind::Deny).then(|| item.clone()));
         self.faults.push(fault);
     }
 
@@ -37,6 +40,7 @@ impl InvalidRows {
         self.faults.extend(other.faults);
         self.lacks_row |= other.lacks_row;
         self.lacks_deny |= other.lacks_deny;
+        self.failed_denies.extend(other.failed_denies);
     }
 }
 
@@ -64,7 +68,30 @@ impl Content {
             Some(fault) if !row.is_usable => return self.invalid.leave_out(&row.item, fault),
             fault => self.invalid.faults.extend(fault),
         }
+        self.invalid.failed_denies.extend(row.lacks_scope.then(|| row.item.clone()));
         self.items.push(row.item);
+    }
+
+    /// Gives up the rows of a container that no row describes. Each query that has such rows is reported once.
+    pub(crate) fn leave_out_all(&mut self, container: &str) {
+        let of_items = self.items.iter().map(|item| item.query.as_deref().map(str::to_owned));
+        let queries: BTreeSet<_> =
+            of_items.chain(self.invalid.faults.drain(..).map(|fault| fault.query)).collect();
+        let fault = |query| {
+            Fault {
+            query,
+            description: format!("the container `{}`", container.escape_debug()),
+            code: INVALID_ROW.to_owned(),
+            detail: "rows name this container, and no row describes it: they give no access, and a deny among them suspends its users".to_owned(),
+        }
+        };
+        let mut failed_denies = std::mem::take(&mut self.invalid.failed_denies);
+        failed_denies.extend(self.items.drain(..).filter(|item| item.kind == Kind::Deny));
+        self.invalid = InvalidRows {
+            faults: queries.into_iter().map(fault).collect(),
+            failed_denies,
+            ..InvalidRows::default()
+        };
     }
 
     /// Whether an item describes this customer or object.

@@ -20,7 +20,7 @@ impl Reader {
         &mut self,
         scopes: &BTreeSet<&str>,
     ) -> Result<Vec<Item>, Error> {
-        if scopes.is_empty() || !self.queries.iter().any(can_have_misplaced_denies) {
+        if scopes.is_empty() || !self.queries.iter().flatten().any(can_have_misplaced_denies) {
             return Ok(Vec::new());
         }
         self.begin().await?;
@@ -34,16 +34,16 @@ impl Reader {
         let objects: Vec<&str> = parts_of_objects.keys().map(String::as_str).collect();
         let mut misplaced = Vec::new();
         let mut add_if_misplaced = |row: Row| {
-            let part_of_row = row.container.map_or(Part::Rest, Part::Container);
+            let part_of_row = row.item.part();
             let part_of_object = row.item.place.as_deref().and_then(|scope| parts_of_objects.get(scope));
             if row.item.kind == Kind::Deny && part_of_object != Some(&part_of_row) {
                 misplaced.push(row.item);
             }
         };
-        for prepared in self.queries.iter().filter(|it| can_have_misplaced_denies(it)) {
+        for prepared in self.queries.iter().flatten().filter(|it| can_have_misplaced_denies(it)) {
             self.session.rows_with_keys(prepared, SCOPE, &objects, &mut add_if_misplaced).await?;
         }
-        self.commit().await?;
+        self.session.connection.end_snapshot().await?;
         Ok(misplaced)
     }
 }

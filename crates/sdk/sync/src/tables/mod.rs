@@ -1,38 +1,38 @@
 //! Reads the application's tables. All that one function returns comes from one snapshot, which ends before the
 //! function returns. So a slow server never keeps a transaction of the application's database open.
 
+mod checks;
 mod content;
 mod contradictions;
 mod misplaced_denies;
+mod overview;
 mod prepared;
+mod removals;
 mod rows;
+mod session;
 mod stray_denies;
 mod values;
 
+pub(crate) use checks::LockedQueries;
 pub(crate) use content::{Content, InvalidRows};
 pub(crate) use rows::INVALID_ROW;
 
 use crate::{
-    database::{Address, Connection, Failure},
+    database::Connection,
     error::Error,
     file::Queries,
     item::{Item, Source},
     part::{Job, Part},
 };
 use content::DeniedObject;
-use prepared::{EXTERNAL_ID, Prepared, SCOPE};
+use prepared::{EXTERNAL_ID, Prepared};
 use rows::Row;
+use session::Session;
 use std::{
     collections::{BTreeMap, BTreeSet},
     sync::Arc,
-    time::Duration,
+    time::Instant,
 };
-
-const QUERY_TIMEOUT: Duration = Duration::from_secs(600);
-/// The most keys that one statement names.
-const KEYS_AT_ONCE_MAX: usize = 1_000;
-
-type Sink<'a> = &'a mut (dyn FnMut(Row) + Send);
 
 /// What the tables have for a job.
 #[derive(Default)]
@@ -44,49 +44,31 @@ pub(crate) struct Snapshot {
     pub(crate) named_users: Vec<Item>,
 }
 
-/// All users and containers that the tables have.
-#[derive(Default)]
-pub(crate) struct Overview {
-    pub(crate) users: Content,
-    pub(crate) containers: Content,
-    pub(crate) container_ids: BTreeSet<String>,
-}
-
-/// A connection on which the file's queries were checked. After an error it must not be used again.
+/// A connection that reads the file's queries. After an error it must not be used again, unless it has recovered.
 pub(crate) struct Reader {
     session: Session,
-    queries: Vec<Prepared>,
-}
-
-struct Session {
-    connection: Connection,
-    file: Arc<Queries>,
-    /// The application's folder, as `folder:<id>`.
-    folder: String,
+    /// Each query of the file, once the database has described it.
+    queries: Vec<Option<Prepared>>,
+    described_at: Instant,
 }
 
 impl Reader {
-    pub(crate) async fn connect(address: &Address, file: &Arc<Queries>, folder: &str) -> Result<Self, Error> {
-        let mut connection = Connection::open(address, QUERY_TIMEOUT).await?;
-        let mut queries = Vec::new();
-        for query in &file.all {
-            let refused = |failure| match failure {
-                Failure::Statement(cause) => Error::InvalidQuery { query: query.name.to_string(), cause },
-                Failure::Connection(cause) => Error::Database(cause),
-            };
-            let columns = connection.columns(&query.sql).await.map_err(refused)?;
-            let prepared = Prepared::new(query, file, columns, connection.dialect())?;
-            // Only a query can stand inside another statement, so this refuses a statement that writes.
-            connection.columns(&prepared.select_all()).await.map_err(refused)?;
-            queries.push(prepared);
+    pub(crate) fn new(
+        connection: Connection,
+        file: &Arc<Queries>,
+        folder: &str,
+        locked: LockedQueries,
+    ) -> Self {
+        Self {
+            session: Session { connection, file: Arc::clone(file), folder: folder.to_owned(), locked },
+            queries: file.all.iter().map(|_| None).collect(),
+            described_at: Instant::now(),
         }
-        Ok(Self {
-            session: Session { connection, file: Arc::clone(file), folder: folder.to_owned() },
-            queries,
-        })
     }
 
     pub(crate) async fn read(&mut self, job: &Job) -> Result<Snapshot, Error> {
+        let has_places = job.places().next().is_some();
+        self.prepare(&|query| has_places || query.source == Source::Users).await?;
         self.begin().await?;
         let mut snapshot = Snapshot {
             places: job.places().map(|it| (it.clone(), Content::default())).collect(),
@@ -94,14 +76,13 @@ impl Reader {
         };
         let mut named = BTreeSet::new();
         let mut add = |mut row: Row| {
-            let part = row.container.take().map_or(Part::Rest, Part::Container);
-            if let Some(content) = snapshot.places.get_mut(&part) {
+            if let Some(content) = snapshot.places.get_mut(&row.item.part()) {
                 named.extend(row.user.take());
                 content.push(row);
             }
         };
         let containers: Vec<&str> = job.parts.iter().filter_map(Part::container).collect();
-        for prepared in self.queries.iter().filter(|it| it.query.source != Source::Users) {
+        for prepared in self.queries.iter().flatten().filter(|it| it.query.source != Source::Users) {
             if let Some(column) = prepared.container_column() {
                 self.session.rows_with_keys(prepared, column, &containers, &mut add).await?;
             }
@@ -116,33 +97,11 @@ impl Reader {
         for (part, content) in &snapshot.places {
             denied_objects.push(self.objects_of_stray_denies(part, content).await?);
         }
-        self.commit().await?;
+        self.session.connection.end_snapshot().await?;
         for ((part, content), denied_objects) in snapshot.places.iter_mut().zip(&denied_objects) {
             content.tidy(&self.session.file, part, &self.session.folder, denied_objects);
         }
         Ok(snapshot)
-    }
-
-    pub(crate) async fn overview(&mut self) -> Result<Overview, Error> {
-        self.begin().await?;
-        let mut overview = Overview::default();
-        let of_containers = self.session.file.source_of_containers();
-        for prepared in &self.queries {
-            let source = &prepared.query.source;
-            let mut add = |row: Row| {
-                if *source == Source::Users {
-                    overview.users.push(row);
-                } else if row.container == row.external_id {
-                    overview.container_ids.extend(row.container.clone());
-                    overview.containers.push(row);
-                }
-            };
-            if *source == Source::Users || Some(source) == of_containers.as_ref() {
-                self.session.rows(prepared, &prepared.select_all(), &mut add).await?;
-            }
-        }
-        self.commit().await?;
-        Ok(overview)
     }
 
     /// Returns the parts in which the tables have these objects now. An object that the tables lack is left out.
@@ -155,20 +114,19 @@ impl Reader {
         }
         self.begin().await?;
         let found = self.parts_of(references).await?;
-        self.commit().await?;
+        self.session.connection.end_snapshot().await?;
         Ok(found)
     }
 
     /// Does the work of `find_objects` in a snapshot that has begun.
     async fn parts_of(&mut self, references: &BTreeSet<&str>) -> Result<BTreeMap<String, Part>, Error> {
         let mut found = BTreeMap::new();
-        for prepared in &self.queries {
+        for prepared in self.queries.iter().flatten() {
             let Source::Objects(object_type) = &prepared.query.source else { continue };
             let prefix = format!("{object_type}:");
             let ids: Vec<&str> = references.iter().filter_map(|it| it.strip_prefix(&prefix)).collect();
             let mut add = |row: Row| {
-                let place = row.item.place.map(String::from);
-                found.extend(place.map(|it| (it, row.container.map_or(Part::Rest, Part::Container))));
+                found.extend(row.item.place.as_deref().map(|it| (it.to_owned(), row.item.part())));
             };
             self.session.rows_with_keys(prepared, EXTERNAL_ID, &ids, &mut add).await?;
         }
@@ -202,7 +160,7 @@ impl Reader {
     fn has_column_inherits(&self, reference: &str) -> bool {
         let object_type = reference.split(':').next().unwrap_or_default();
         let source = Source::Objects(object_type.to_owned());
-        let mut queries = self.queries.iter().filter(|it| it.query.source == source);
+        let mut queries = self.queries.iter().flatten().filter(|it| it.query.source == source);
         queries.all(|it| it.has_column("inherits"))
     }
 
@@ -217,7 +175,7 @@ impl Reader {
             missing.remove(row.external_id.as_deref().unwrap_or_default());
             content.push(row);
         };
-        for prepared in self.queries.iter().filter(|it| it.query.source == Source::Users) {
+        for prepared in self.queries.iter().flatten().filter(|it| it.query.source == Source::Users) {
             self.session.rows_with_keys(prepared, EXTERNAL_ID, ids, &mut add).await?;
         }
         content.items.extend(missing.into_iter().map(Item::removal_of_user));
@@ -228,63 +186,22 @@ impl Reader {
     /// database, or is being restored, than the end of all access.
     async fn begin(&mut self) -> Result<(), Error> {
         let session = &mut self.session;
-        session.connection.execute(session.connection.dialect().begin_snapshot()).await?;
+        session.connection.begin_snapshot().await?;
         let file = &session.file;
         let witness =
             if file.has(&Source::Users) { Some(Source::Users) } else { file.source_of_containers() };
-        let witnesses =
-            self.queries.iter().filter(|it| witness.as_ref().is_none_or(|source| it.query.source == *source));
+        let witnesses = self
+            .queries
+            .iter()
+            .flatten()
+            .filter(|it| witness.as_ref().is_none_or(|source| it.query.source == *source));
         let mut names = Vec::new();
         for prepared in witnesses {
-            let mut has_row = false;
-            session
-                .rows(prepared, &format!("{} LIMIT 1", prepared.select_all()), &mut |_| has_row = true)
-                .await?;
-            if has_row {
+            if session.has_row(prepared, &prepared.select_all()).await? {
                 return Ok(());
             }
             names.push(&*prepared.query.name);
         }
         Err(Error::Empty { query: names.join("` and `") })
-    }
-
-    async fn commit(&mut self) -> Result<(), Error> {
-        Ok(self.session.connection.execute("COMMIT").await?)
-    }
-}
-
-impl Session {
-    async fn rows(&mut self, prepared: &Prepared, sql: &str, each: Sink<'_>) -> Result<(), Error> {
-        let mut convert = |cells| each(rows::convert(prepared, &self.file, &self.folder, cells));
-        self.connection.for_each_row(sql, &mut convert).await.map_err(|failure| match failure {
-            Failure::Statement(cause) => Error::Query { query: prepared.query.name.to_string(), cause },
-            Failure::Connection(cause) => Error::Database(cause),
-        })
-    }
-
-    /// Passes on the rows that have exactly one of some keys in a column, whatever the column's collation.
-    async fn rows_with_keys(
-        &mut self,
-        prepared: &Prepared,
-        column: &str,
-        keys: &[&str],
-        each: Sink<'_>,
-    ) -> Result<(), Error> {
-        for keys in keys.chunks(KEYS_AT_ONCE_MAX) {
-            let Some(sql) = prepared.select_by_keys(column, keys) else { continue };
-            let wanted: BTreeSet<&str> = keys.iter().copied().collect();
-            let mut if_wanted = |row: Row| {
-                let key = match column {
-                    EXTERNAL_ID => row.external_id.as_deref(),
-                    SCOPE => row.item.place.as_deref(),
-                    _ => row.container.as_deref(),
-                };
-                if key.is_some_and(|key| wanted.contains(key)) {
-                    each(row);
-                }
-            };
-            self.rows(prepared, &sql, &mut if_wanted).await?;
-        }
-        Ok(())
     }
 }

@@ -10,6 +10,7 @@ use crate::{
 pub(super) const CONTAINER: &str = "container";
 pub(super) const EFFECT: &str = "effect";
 pub(super) const EXTERNAL_ID: &str = "external_id";
+pub(super) const GROUP: &str = "group";
 pub(super) const SCOPE: &str = "scope";
 
 pub(super) struct Prepared {
@@ -91,6 +92,10 @@ impl Prepared {
         format!("SELECT {} FROM (\n{}\n) q", columns.join(", "), self.query.sql)
     }
 
+    pub(super) fn select_column(&self, column: &str) -> String {
+        format!("SELECT {} FROM (\n{}\n) q", self.qualified(column), self.query.sql)
+    }
+
     /// Returns the statement for the rows whose container is NULL, which are all rows of a file without containers.
     pub(super) fn select_without_container(&self) -> String {
         match self.column(CONTAINER) {
@@ -108,6 +113,15 @@ impl Prepared {
         (!values.is_empty()).then(|| format!("{} WHERE {condition}", self.select_all()))
     }
 
+    /// Whether a key is spelled as a value of the column's type. `00007` and `7.00` are no integers.
+    pub(super) fn can_look_up(&self, column: &str, key: &str) -> bool {
+        self.column(column).is_some_and(|column| !self.dialect.key(column.form, key).is_empty())
+    }
+
+    pub(super) fn is_padded(&self, column: &str) -> bool {
+        self.column(column).is_some_and(|column| column.is_padded)
+    }
+
     pub(super) fn has_column(&self, name: &str) -> bool {
         self.column(name).is_some()
     }
@@ -117,6 +131,6 @@ impl Prepared {
     }
 
     fn qualified(&self, column: &str) -> String {
-        format!("q.{}", self.dialect.column(column))
+        format!("q.{}", self.dialect.quoted(column))
     }
 }

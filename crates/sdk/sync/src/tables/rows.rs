@@ -5,9 +5,10 @@ use super::{
     values,
 };
 use crate::{
-    database::Cell,
+    database::{Cell, Column},
     file::Queries,
     item::{Item, Kind, Source, Terms, grant_kind, member_kind, text, user_in},
+    names,
     report::Fault,
 };
 use serde_json::Value;
@@ -17,14 +18,14 @@ pub(crate) const INVALID_ROW: &str = "invalid_row";
 /// What a row says.
 pub(super) struct Row {
     pub(super) item: Item,
-    /// The id of the row's container.
-    pub(super) container: Option<String>,
     pub(super) external_id: Option<String>,
     /// The user whom the row names.
     pub(super) user: Option<String>,
     pub(super) fault: Option<Fault>,
-    /// Whether the item can be stated. A fault in a name, a truth value, or a deny's time or scope leaves it usable.
+    /// Whether the item can be stated. A fault in a truth value or a deny's time or scope leaves it usable.
     pub(super) is_usable: bool,
+    /// Whether the query has the column `scope`, and the row has no value there.
+    pub(super) lacks_scope: bool,
 }
 
 /// A value that can't be read.
@@ -46,7 +47,7 @@ pub(super) fn convert(prepared: &Prepared, file: &Queries, folder: &str, cells: 
     let mut terms = Terms::new();
     let mut faults = Vec::new();
     for (column, cell) in prepared.columns.iter().zip(cells) {
-        match value_of(&column.name, cell) {
+        match value_of(column, cell) {
             Ok(value) => terms.extend(value.map(|value| (column.name.clone(), value))),
             Err(unreadable) => {
                 if matches!(unreadable.substitute, Some(Substitute::False)) {
@@ -61,13 +62,17 @@ pub(super) fn convert(prepared: &Prepared, file: &Queries, folder: &str, cells: 
     let external_id = owned(EXTERNAL_ID);
     let user = user_in(&terms);
     terms.remove(CONTAINER);
-    if !terms.contains_key("scope") && prepared.has_column("scope") {
+    let lacks_scope = !terms.contains_key("scope") && prepared.has_column("scope");
+    if lacks_scope {
         forget_reach(&mut terms);
     }
 
     let around = container.as_deref().map_or_else(|| folder.to_owned(), |id| file.container_reference(id));
     let kind = add_defaults(&mut terms, &prepared.query.source, file, &around, folder);
-    let item = Item::new(kind, &terms, Some(prepared.query.name.clone()));
+    let item = Item {
+        container: container.map(Box::from),
+        ..Item::new(kind, &terms, Some(prepared.query.name.clone()))
+    };
     let details: Vec<&str> = faults.iter().map(|it| it.detail.as_str()).collect();
     Row {
         fault: (!faults.is_empty()).then(|| item.fault(INVALID_ROW, details.join(", and "))),
@@ -76,8 +81,8 @@ pub(super) fn convert(prepared: &Prepared, file: &Queries, folder: &str, cells: 
             Some(Substitute::LeftOutOfDeny) => kind == Kind::Deny,
             None => false,
         }),
+        lacks_scope,
         item,
-        container,
         external_id,
         user,
     }
@@ -91,11 +96,12 @@ pub(super) fn forget_reach(terms: &mut Terms) {
 }
 
 /// Returns `None` where the item gets no such member.
-fn value_of(column: &str, cell: Cell) -> Result<Option<Value>, Unreadable> {
+fn value_of(described: &Column, cell: Cell) -> Result<Option<Value>, Unreadable> {
+    let column = described.name.as_str();
     let unreadable = |rule: &str| Unreadable {
         detail: format!("the column `{column}` {rule}"),
         substitute: match column {
-            "name" | "display_name" | "username" | "keep_administrator" => Some(Substitute::LeftOut),
+            "keep_administrator" => Some(Substitute::LeftOut),
             "active" | "inherits" => Some(Substitute::False),
             "not_before" | "expires_at" | "scope" => Some(Substitute::LeftOutOfDeny),
             _ => None,
@@ -112,13 +118,21 @@ fn value_of(column: &str, cell: Cell) -> Result<Option<Value>, Unreadable> {
             _ => Ok(None),
         };
     };
+    match column {
+        "name" | "display_name" => {
+            return Ok(Some(names::display_name(&String::from_utf8_lossy(&bytes)).into()));
+        }
+        "username" => return Ok(Some(names::username(&String::from_utf8_lossy(&bytes)).into())),
+        _ => {}
+    }
     let text = String::from_utf8(bytes).map_err(|_| unreadable("is no text in UTF-8"))?;
+    let text = if described.is_padded { text.trim_end_matches(' ').to_owned() } else { text };
     let value = match column {
         "active" | "inherits" | "keep_administrator" => {
             values::boolean(&text).ok_or_else(|| unreadable("is neither true nor false"))?.into()
         }
-        "expires_at" if text == "infinity" => return Ok(None),
-        "not_before" | "expires_at" => values::time(&text).ok_or_else(|| unreadable("is no time"))?,
+        "not_before" => return values::start(&text).map_err(|why| unreadable(&why)),
+        "expires_at" => return values::end(&text).map_err(|why| unreadable(&why)),
         "permissions" => values::permissions(&text),
         _ => text.into(),
     };

@@ -37,7 +37,10 @@ impl Content {
                 DeniedObject::CanBePrivate => {
                     private_objects.insert(scope, private_object(scope, around, deny));
                 }
-                DeniedObject::CannotBePrivate => *deny = widened(deny, around),
+                DeniedObject::CannotBePrivate => {
+                    self.invalid.failed_denies.push(deny.clone());
+                    *deny = widened(deny, around);
+                }
             }
         }
         self.items.extend(private_objects.into_values());

@@ -1,6 +1,6 @@
 //! Converts the values of columns to the values of items.
 
-use charter_events::written_time::WrittenTime;
+use charter_events::{Timestamp, written_time::WrittenTime};
 use chrono::{DateTime, SecondsFormat};
 use serde_json::Value;
 
@@ -13,10 +13,44 @@ pub(super) fn boolean(text: &str) -> Option<bool> {
     }
 }
 
-/// Reads a time as the databases print it. A time without an offset is in UTC, and a date stands for its beginning.
-pub(super) fn time(text: &str) -> Option<Value> {
-    let time = DateTime::from_timestamp_micros(WrittenTime::in_utc(text)?.start().as_micros())?;
-    Some(time.to_rfc3339_opts(SecondsFormat::Micros, true).into())
+/// Reads the start of a grant. A date stands for its beginning, and `None` for no limit.
+pub(super) fn start(text: &str) -> Result<Option<Value>, String> {
+    match text {
+        _ if text == "-infinity" || is_zero_time(text) => Ok(None),
+        "infinity" => Ok(Some("9999-01-01T00:00:00.000000Z".into())),
+        _ => time(text, WrittenTime::start).map(Some),
+    }
+}
+
+/// Reads the end of a grant. A date lasts for its whole day, and `None` stands for no limit.
+pub(super) fn end(text: &str) -> Result<Option<Value>, String> {
+    match text {
+        _ if text == "infinity" || text.starts_with("9999-") => Ok(None),
+        "-infinity" => Ok(Some("1970-01-01T00:00:00.000000Z".into())),
+        _ if is_zero_time(text) => {
+            Err(format!("has `{}`, which may mean never or long ago: return NULL for never", shown(text)))
+        }
+        _ => time(text, WrittenTime::end).map(Some),
+    }
+}
+
+/// MySQL and Go store these for a time that was not set.
+fn is_zero_time(text: &str) -> bool {
+    text.starts_with("0000-00-00") || text.starts_with("0001-01-01")
+}
+
+/// Reads a time as the databases print it. A time without an offset is in UTC.
+fn time(text: &str, instant: fn(WrittenTime) -> Timestamp) -> Result<Value, String> {
+    let time =
+        WrittenTime::in_utc(text).and_then(|it| DateTime::from_timestamp_micros(instant(it).as_micros()));
+    let no_time = || {
+        format!("has `{}`, which is no time: let the query convert it to a timestamp or a date", shown(text))
+    };
+    Ok(time.ok_or_else(no_time)?.to_rfc3339_opts(SecondsFormat::Micros, true).into())
+}
+
+fn shown(text: &str) -> String {
+    text.chars().take(40).flat_map(char::escape_debug).collect()
 }
 
 /// Reads permission keys that are separated by commas or spaces, or that form an array of PostgreSQL or JSON.
@@ -44,11 +78,23 @@ mod tests {
             "2031-05-17T09:30:00.000000123Z",
         ];
         for text in spellings {
-            assert_eq!(time(text), Some(json!("2031-05-17T09:30:00.000000Z")), "{text}");
+            assert_eq!(start(text), Ok(Some(json!("2031-05-17T09:30:00.000000Z"))), "{text}");
+            assert_eq!(end(text), start(text), "{text}");
         }
-        assert_eq!(time("2031-05-17"), Some(json!("2031-05-17T00:00:00.000000Z")));
-        for text in ["", "tomorrow", "1936776600", "0000-00-00 00:00:00"] {
-            assert_eq!(time(text), None, "{text}");
+        assert_eq!(start("2031-05-17"), Ok(Some(json!("2031-05-17T00:00:00.000000Z"))));
+        assert_eq!(end("2031-05-17"), Ok(Some(json!("2031-05-17T23:59:59.000000Z"))));
+        for text in ["", "tomorrow", "1936776600", "0000-00-00 00:00:00", "0001-01-01 00:00:00+00"] {
+            assert!(end(text).is_err_and(|why| why.contains(text)), "{text}");
+        }
+    }
+
+    #[test]
+    fn times_that_programs_store_for_no_limit_set_none() {
+        for text in ["-infinity", "0000-00-00 00:00:00", "0001-01-01 00:00:00+00"] {
+            assert_eq!(start(text), Ok(None), "{text}");
+        }
+        for text in ["infinity", "9999-12-31 23:59:59"] {
+            assert_eq!(end(text), Ok(None), "{text}");
         }
     }
 

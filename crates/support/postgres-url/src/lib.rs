@@ -63,7 +63,7 @@ pub enum UrlError {
 
 impl SecretUrl {
     /// Returns the options for connecting.
-    pub(crate) fn options(&self) -> PgConnectOptions {
+    pub fn options(&self) -> PgConnectOptions {
         self.options.clone()
     }
 
@@ -73,12 +73,12 @@ impl SecretUrl {
     }
 
     /// Whether the address itself contains the role; otherwise it comes from the environment.
-    pub(crate) const fn names_role(&self) -> bool {
+    pub const fn names_role(&self) -> bool {
         self.names_role
     }
 
     /// Whether the address itself contains a password.
-    pub(crate) const fn names_password(&self) -> bool {
+    pub const fn names_password(&self) -> bool {
         self.names_password
     }
 
@@ -89,19 +89,19 @@ impl SecretUrl {
 
     /// Whether the connection may be unencrypted: the server is on another host, and the address does not require
     /// encryption.
-    pub(crate) fn may_be_unencrypted(&self) -> bool {
+    pub fn may_be_unencrypted(&self) -> bool {
         let mode = self.options.get_ssl_mode();
         let unencrypted = matches!(mode, PgSslMode::Disable | PgSslMode::Allow | PgSslMode::Prefer);
         unencrypted && self.is_remote
     }
 
     /// Whether an authority is named although `sslmode=disable` turns TLS off.
-    pub(crate) fn disables_named_authority(&self) -> bool {
+    pub fn disables_named_authority(&self) -> bool {
         self.names_authority && matches!(self.options.get_ssl_mode(), PgSslMode::Disable)
     }
 
     /// Whether the server is reached through a Unix socket.
-    pub(crate) fn is_socket(&self) -> bool {
+    pub fn is_socket(&self) -> bool {
         is_socket(&self.options)
     }
 

@@ -1,0 +1,92 @@
+//! The parts that have marks and no task yet, ordered by their oldest and by their newest mark.
+
+use crate::part::Part;
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    sync::Arc,
+    time::Instant,
+};
+
+/// The marks that wait for the comparison of one part.
+#[derive(Debug)]
+pub(crate) struct Waiting {
+    /// The ids of the marks. Ids that several parts share may be deleted when the last of those parts is compared.
+    shares: Vec<Arc<Vec<i64>>>,
+    first_id: i64,
+    last_id: i64,
+    pub(crate) seen_at: Instant,
+}
+
+impl Waiting {
+    pub(crate) fn of_mark(id: i64, seen_at: Instant) -> Self {
+        Self { shares: vec![Arc::new(vec![id])], first_id: id, last_id: id, seen_at }
+    }
+
+    /// Lets several parts wait for the same ids.
+    pub(crate) fn shared(ids: Vec<i64>, seen_at: Instant) -> impl Iterator<Item = Self> {
+        let first_id = ids.iter().copied().min().unwrap_or_default();
+        let ids = Arc::new(ids);
+        std::iter::repeat_with(move || Self {
+            shares: vec![Arc::clone(&ids)],
+            first_id,
+            last_id: first_id,
+            seen_at,
+        })
+    }
+
+    pub(crate) fn add(&mut self, other: Self) {
+        self.shares.extend(other.shares);
+        self.first_id = self.first_id.min(other.first_id);
+        self.last_id = self.last_id.max(other.last_id);
+        self.seen_at = self.seen_at.min(other.seen_at);
+    }
+
+    /// Returns the ids for which no other part waits.
+    pub(crate) fn release(self) -> impl Iterator<Item = i64> {
+        self.shares.into_iter().filter_map(Arc::into_inner).flatten()
+    }
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum End {
+    Oldest,
+    Newest,
+}
+
+#[derive(Debug, Default)]
+pub(super) struct Backlog {
+    waiting: BTreeMap<Part, Waiting>,
+    by_first: BTreeSet<(i64, Part)>,
+    by_last: BTreeSet<(i64, Part)>,
+}
+
+impl Backlog {
+    pub(super) fn add(&mut self, part: Part, mut waiting: Waiting) {
+        if let Some(mut earlier) = self.remove(&part) {
+            earlier.add(waiting);
+            waiting = earlier;
+        }
+        self.by_first.insert((waiting.first_id, part.clone()));
+        self.by_last.insert((waiting.last_id, part.clone()));
+        self.waiting.insert(part, waiting);
+    }
+
+    pub(super) fn has(&self, part: &Part) -> bool {
+        self.waiting.contains_key(part)
+    }
+
+    /// Returns the parts from one end, each with the id of its mark that is nearest to that end.
+    pub(super) fn in_order(&self, end: End) -> Box<dyn Iterator<Item = &(i64, Part)> + '_> {
+        match end {
+            End::Oldest => Box::new(self.by_first.iter()),
+            End::Newest => Box::new(self.by_last.iter().rev()),
+        }
+    }
+
+    pub(super) fn remove(&mut self, part: &Part) -> Option<Waiting> {
+        let waiting = self.waiting.remove(part)?;
+        self.by_first.remove(&(waiting.first_id, part.clone()));
+        self.by_last.remove(&(waiting.last_id, part.clone()));
+        Some(waiting)
+    }
+}
