@@ -147,6 +147,38 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "The follower {{ $labels.instance }} has stopped, and needs a restart"
+      # These come from `charter application sync --follow`. Give the copies of each application a job of their own.
+      - alert: CharterSyncAbsent
+        expr: >-
+          max by (cluster, namespace, job) (max_over_time(charter_sync_leader[1d]))
+          unless max by (cluster, namespace, job) (charter_sync_leader) == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "No copy of sync works in {{ $labels.job }}, so revocations don't reach Charter"
+      - alert: CharterSyncUnhealthy
+        expr: charter_sync_healthy == 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "Sync on {{ $labels.instance }} can't copy all changes: its log says why"
+      - alert: CharterSyncBehind
+        expr: charter_sync_oldest_mark_seconds > 60
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "A change has waited for over a minute in sync on {{ $labels.instance }}"
+      - alert: CharterSyncRefusals
+        expr: charter_sync_refusals > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Sync on {{ $labels.instance }} can't apply some rows: its log names them"
+      - alert: CharterSyncMissesMarks
+        expr: increase(charter_sync_unmarked_repairs_total[1h]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "Only a whole pass on {{ $labels.instance }} has found a change: check the file's `tables`"
       - alert: CharterBackupMissing
         expr: max by (cluster, namespace, job) (charter_last_backup_timestamp_seconds) == 0
         for: 1h

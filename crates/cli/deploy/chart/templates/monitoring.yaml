@@ -48,8 +48,8 @@ spec:
     {{- $selector := printf "{namespace=%q,job=%q}" $.Release.Namespace $job }}
     {{- range $groups }}
     {{- range .rules }}
-    {{- /* Followers run in applications, which have other labels. */}}
-    {{- if not (contains "charter_follower_" .expr) }}
+    {{- /* Followers and sync run in other pods, which have other labels. */}}
+    {{- if not (regexMatch "charter_(follower|sync)_" .expr) }}
     {{- $limited := regexReplaceAll `\b(charter_[a-z_]+|up|ALERTS)\b` .expr (print "${1}" $selector) }}
     {{- $_ := set . "expr" (replace "}{" "," $limited) }}
     {{- end }}

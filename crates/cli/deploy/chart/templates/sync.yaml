@@ -36,8 +36,9 @@ spec:
           args: [application, sync, /etc/charter/sync/sync.yaml, --follow, --metrics-listen, "{{ ternary "[::]" "0.0.0.0" $.Values.ipv6 }}:7410"]
           ports:
             - {name: metrics, containerPort: 7410}
+          {{- /* /healthz also fails in an outage, which a restart would only prolong. */}}
           livenessProbe:
-            httpGet: {path: /healthz, port: metrics}
+            httpGet: {path: /metrics, port: metrics}
             timeoutSeconds: 5
           env:
             {{- include "charter.clientEnv" (dict "root" $ "secret" $sync.secret) | nindent 12 }}
