@@ -1,39 +1,28 @@
-"""Creates the triggers that tell `charter application sync --follow` which user or team a transaction has changed."""
+"""Has `charter application sync` install its triggers after each migration."""
+
+import os
+import subprocess
 
 from django.apps import AppConfig
+from django.conf import settings
 from django.db import connections
 from django.db.models.signals import post_migrate, pre_migrate
 
-MARKS = "CREATE TABLE IF NOT EXISTS charter_marks (id integer PRIMARY KEY AUTOINCREMENT, changed text)"
-
-# For each table that sync.yaml reads, this selects the mark of a changed row.
-MARK_BY_TABLE = {
-    "auth_user": "'user:' || {row}.id",
-    "tracker_team": "'team:' || {row}.id",
-    "tracker_membership": "'team:' || {row}.team_id",
-    "tracker_project": "'team:' || {row}.team_id",
-    "tracker_issue": "'team:' || team_id FROM tracker_project WHERE id = {row}.project_id",
-    "tracker_share": "'team:' || team_id FROM tracker_membership WHERE id = {row}.membership_id",
-}
-ROWS_BY_EVENT = {"insert": ["NEW"], "update": ["OLD", "NEW"], "delete": ["OLD"]}
+from charter_sdk.testing import find_program
 
 
 def create_triggers(using: str, **_: object) -> None:
-    with connections[using].cursor() as cursor:
-        cursor.execute(MARKS)
-        for table, mark in MARK_BY_TABLE.items():
-            for event, rows in ROWS_BY_EVENT.items():
-                body = "".join(f"INSERT INTO charter_marks (changed) SELECT {mark.format(row=row)};" for row in rows)
-                cursor.execute(
-                    f"CREATE TRIGGER IF NOT EXISTS {table}_{event} AFTER {event} ON {table} BEGIN {body} END"
-                )
+    database = {"CHARTER_SYNC_DATABASE": f"sqlite:{connections[using].settings_dict['NAME']}"}
+    file = str(settings.FOLDER / "sync.yaml")
+    command = [find_program(), "--quiet", "application", "sync", file, "--install-triggers"]
+    subprocess.run(command, env=os.environ | database, check=True)
 
 
 def drop_triggers(using: str, **_: object) -> None:
     with connections[using].cursor() as cursor:
-        for table in MARK_BY_TABLE:
-            for event in ROWS_BY_EVENT:
-                cursor.execute(f"DROP TRIGGER IF EXISTS {table}_{event}")
+        cursor.execute("SELECT name FROM sqlite_master WHERE type = 'trigger' AND name GLOB 'charter_marks_*'")
+        for (name,) in cursor.fetchall():
+            cursor.execute(f"DROP TRIGGER {name}")
 
 
 class TrackerConfig(AppConfig):
