@@ -252,7 +252,8 @@ fn visit_files(folder: &Path, visitor: &mut dyn FnMut(&Path, &[u8])) {
         } else if let Ok(bytes) = std::fs::read(&path) {
             // A secret in a compressed file must be found too.
             let mut expanded = Vec::new();
-            let is_compressed = std::io::copy(&mut flate2::read::GzDecoder::new(&bytes[..]), &mut expanded).is_ok();
+            let is_compressed =
+                std::io::copy(&mut flate2::read::GzDecoder::new(&bytes[..]), &mut expanded).is_ok();
             visitor(&path, if is_compressed { &expanded } else { &bytes });
         }
     }
