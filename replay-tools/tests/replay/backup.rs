@@ -307,7 +307,9 @@ async fn factors_spent_proofs_and_keys_are_restored_unless_their_user_was_erased
         // No factor of the log has the record without a user.
         let first = usize::from(kind == RecordKind::Factor);
         let expected = &records_of(kind)[first..if is_backed_up { 2 } else { 0 }];
-        assert_eq!(copy.records(RecordQuery::of_kind(kind)).await.unwrap(), expected, "{kind:?}");
+        // The restore adds a record of its own for the time that it has lost, which has a higher id.
+        let query = RecordQuery { before: Some(Uuid::from_u128(4)), ..RecordQuery::of_kind(kind) };
+        assert_eq!(copy.records(query).await.unwrap(), expected, "{kind:?}");
     }
 }
 
