@@ -1,6 +1,6 @@
 //! A body with a long list is refused before it takes much memory, on every route that takes a list.
 #![cfg(target_os = "linux")]
-#![expect(clippy::unwrap_used, reason = "a test")]
+#![expect(clippy::unwrap_used, clippy::indexing_slicing, reason = "a test")]
 
 use charter_tests::{Caller, DatabaseKind, Installation, Server};
 use serde_json::Value;
