@@ -84,14 +84,7 @@ async fn assert_cheap_refusals(requests: &[(String, String, String)]) {
         for item in ITEMS {
             let list = format!("[{}]", vec![item; BODY_BYTES / (item.len() + 1)].join(","));
             let times = if path.contains("/scim/") { SCIM_TIMES_THE_BODY_MAX } else { TIMES_THE_BODY_MAX };
-            let (status, mut bytes) =
-                growth(&server, &admin, method, path, template.replace('%', &list)).await;
-            // The server's other work counts too, so a costly request is measured again.
-            for _ in 0..3 {
-                if bytes > times * BODY_BYTES {
-                    bytes = growth(&server, &admin, method, path, template.replace('%', &list)).await.1;
-                }
-            }
+            let (status, bytes) = growth(&server, &admin, method, path, template.replace('%', &list)).await;
             assert!(
                 (400..500).contains(&status) && status != 429 || status == 200,
                 "{path} {template} {item}: {status}"

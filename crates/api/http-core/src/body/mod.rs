@@ -5,6 +5,7 @@
 //! 415, and a body that does not arrive in time 408.
 
 mod json;
+mod member_error;
 mod reader;
 mod strict;
 mod tokens;

@@ -4,7 +4,7 @@
 //! covers every list of every route, and the route's own limit on the list applies afterwards.
 
 use super::{
-    strict::MemberError,
+    member_error::MemberError,
     tokens::{Token, Tokens},
 };
 use serde::{
@@ -87,7 +87,10 @@ impl Parts<'_, '_> {
     fn count_part(&mut self, value_bytes: usize) -> Result<(), MemberError> {
         let bytes = match self.kind {
             Kind::List if self.count == 0 => FIRST_LIST_ITEMS * value_bytes,
-            Kind::List if self.count >= FIRST_LIST_ITEMS => 2 * value_bytes,
+            // The allocator may not have reused the list's earlier room yet, so that room still counts.
+            Kind::List if self.count >= FIRST_LIST_ITEMS && self.count.is_power_of_two() => {
+                2 * self.count * value_bytes
+            }
             // A value of no size is being skipped.
             Kind::Map if value_bytes > 0 => {
                 let has_new_node = self.count == 0

@@ -1,6 +1,5 @@
 //! The list of a request's changes, which is counted while it is read, because each item takes a kilobyte.
 
-use super::items::ChangeItem;
 use charter_commands::goals::CHANGES_MAX;
 use serde::{
     Deserialize, Deserializer,
@@ -10,23 +9,23 @@ use std::{fmt, ops::Deref};
 
 /// At most [`CHANGES_MAX`] items.
 #[derive(Debug)]
-pub(crate) struct ItemList(Vec<ChangeItem>);
+pub(crate) struct ItemList<T>(Vec<T>);
 
-impl Deref for ItemList {
-    type Target = [ChangeItem];
+impl<T> Deref for ItemList<T> {
+    type Target = [T];
 
-    fn deref(&self) -> &[ChangeItem] {
+    fn deref(&self) -> &[T] {
         &self.0
     }
 }
 
-impl<'de> Deserialize<'de> for ItemList {
+impl<'de, T: Deserialize<'de>> Deserialize<'de> for ItemList<T> {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         deserializer.deserialize_seq(Self(Vec::new()))
     }
 }
 
-impl<'de> Visitor<'de> for ItemList {
+impl<'de, T: Deserialize<'de>> Visitor<'de> for ItemList<T> {
     type Value = Self;
 
     fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {

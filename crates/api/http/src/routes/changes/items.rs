@@ -17,7 +17,7 @@ use utoipa::ToSchema;
 pub(crate) struct ChangesRequest {
     /// The items, 1 to 1,000. Each may name what an earlier one creates.
     #[schema(value_type = Vec<ChangeItem>, min_items = 1, max_items = 1000)]
-    pub(super) changes: ItemList,
+    pub(super) changes: ItemList<ChangeItem>,
     /// Whether to say only what each item would do.
     #[serde(default)]
     pub(super) dry_run: bool,

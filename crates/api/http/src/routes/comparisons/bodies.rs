@@ -40,7 +40,7 @@ pub(crate) struct ComparisonRequest {
     pub(super) cursor: Option<String>,
     /// The next page of the statement: up to 1,000 items, each after what it names.
     #[schema(value_type = Option<Vec<ChangeItem>>, max_items = 1000)]
-    pub(super) changes: Option<ItemList>,
+    pub(super) changes: Option<ItemList<ChangeItem>>,
     /// The receipts of all pages, in order. They end the statement.
     pub(super) receipts: Option<Vec<String>>,
 }
