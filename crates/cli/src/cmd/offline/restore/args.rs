@@ -1,6 +1,6 @@
 //! The arguments of a restore.
 
-use super::repetition::Repeat;
+use super::repeat_option::Repeat;
 use crate::{
     cmd::shared::{names::parse_username, times::parse_last_version},
     example::example,

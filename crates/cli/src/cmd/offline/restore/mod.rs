@@ -10,6 +10,7 @@ mod evidence;
 mod lists;
 mod plan;
 mod questions;
+mod repeat_option;
 mod repetition;
 mod replaced_keys;
 mod report;
