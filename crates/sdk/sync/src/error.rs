@@ -13,6 +13,9 @@ pub enum Error {
     /// The database refuses a query before it has read a row.
     #[error("the query `{query}` is refused by the database: {cause}")]
     InvalidQuery { query: String, cause: String },
+    /// A query lacks a column, or has a column that its rows can't have. A migration can cause this through `*`.
+    #[error("the query `{query}` {fault}")]
+    WrongColumns { query: String, fault: String },
     /// A query has failed for the rows of one comparison.
     #[error("the query `{query}` has failed: {cause}")]
     Query { query: String, cause: String },
@@ -61,7 +64,13 @@ impl Error {
 
     /// Whether one query has failed, so that a job can still take access away with the other queries.
     pub(crate) const fn is_of_query(&self) -> bool {
-        matches!(self, Self::InvalidQuery { .. } | Self::Query { .. } | Self::TableLocked { .. })
+        matches!(
+            self,
+            Self::InvalidQuery { .. }
+                | Self::WrongColumns { .. }
+                | Self::Query { .. }
+                | Self::TableLocked { .. }
+        )
     }
 
     /// Whether the server does not accept the token.

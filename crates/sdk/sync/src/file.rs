@@ -2,10 +2,10 @@
 
 use crate::{
     comments::folded_comment,
-    database::{Address, Dialect},
+    database::{Address, DEFAULT_MARKS, Dialect},
     error::Error,
     item::Source,
-    triggers::{ListedTable, TableEntry, is_identifier},
+    listed_table::{ListedTable, TableEntry, is_identifier},
 };
 use charter_events::ObjectType;
 use serde::{Deserialize, Deserializer, de};
@@ -18,7 +18,6 @@ const QUERIES_MAX: usize = 200;
 const TABLES_MAX: usize = 200;
 /// PostgreSQL derives the name of the table's sequence from a name of this length without cutting it.
 const MARKS_NAME_CHARS_MAX: usize = 50;
-pub(crate) const DEFAULT_MARKS: &str = "charter_marks";
 
 /// The file as it is written.
 #[derive(Debug, Default, Deserialize)]

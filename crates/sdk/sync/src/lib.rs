@@ -13,6 +13,7 @@ mod file;
 mod follow;
 mod health;
 mod item;
+mod listed_table;
 mod marks;
 mod metrics;
 mod names;

@@ -48,6 +48,24 @@ async fn command_that_starts_with_a_broken_query_takes_access_away_and_is_not_he
     eventually("the marks are gone", 60, async || tracker.database.mark_count().await == 0).await.unwrap();
 }
 
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn query_that_gains_an_unknown_column_delays_no_removal() {
+    let mut tracker = loaded(Kind::Sqlite).await;
+    let view = "CREATE VIEW extra AS SELECT 'user:1' AS subject, 'reader' AS role, 1 AS container";
+    tracker.database.run(&format!("{view} WHERE false")).await;
+    tracker.set_file(&format!("{FILE}  - SELECT * FROM extra\n"));
+    let _copy = following(&tracker).await;
+    wait_for_log(&tracker, "everything was compared").await;
+    let changed = view.replace("AS role", "AS rank");
+    tracker.database.run(&format!("DROP VIEW extra; {changed} WHERE false")).await;
+    tracker.database.run("INSERT INTO charter_marks (changed) VALUES ('team:1')").await;
+    wait_for_log(&tracker, "has the unknown column `rank`").await;
+
+    tracker.database.run(SUSPENSION_AND_REMOVAL).await;
+
+    wait_until_access_has_ended(&tracker).await;
+}
+
 /// `lock` keeps the table `shares` locked for as long as its connection lasts.
 async fn locked_table_and_open_transaction_delay_nothing(kind: Kind, lock: &str) {
     let mut tracker = loaded(kind).await;

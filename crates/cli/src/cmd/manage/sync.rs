@@ -165,7 +165,7 @@ fn print(app: &App, report: &Report) -> Outcome {
 
 fn failure_of(file: &Path, error: Error) -> Failure {
     match error {
-        Error::File(_) | Error::InvalidQuery { .. } => {
+        Error::File(_) | Error::InvalidQuery { .. } | Error::WrongColumns { .. } => {
             Failure::usage(format!("in `{}`: {error}", file.display()))
         }
         Error::Locked => {

@@ -1,8 +1,8 @@
 //! The locks that let only one copy work on a table of marks. A slower copy could otherwise grant again what a faster
 //! copy has revoked. A lock ends with its connection, so a killed copy leaves no lock behind.
 
-use super::{Address, Connection, Dialect, Failure, Patience, address::Target};
-use crate::{error::Error, file::DEFAULT_MARKS, names::short_hash};
+use super::{Address, Connection, DEFAULT_MARKS, Dialect, Failure, Patience, address::Target};
+use crate::{error::Error, names::short_hash};
 use std::{
     fs::{File, TryLockError},
     path::Path,

@@ -16,6 +16,7 @@ use address::Target;
 use sqlx::{MySqlConnection, PgConnection};
 use std::time::Duration;
 
+pub(crate) const DEFAULT_MARKS: &str = "charter_marks";
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// How long a connection waits.

@@ -98,6 +98,7 @@ impl Follower {
     /// suspensions must go on meanwhile.
     async fn check_file(&mut self, context: &Context, lock: &Lock) -> Result<(), Error> {
         match context.connect().await?.check_queries().await {
+            Err(error @ Error::WrongColumns { .. }) => return Err(Error::File(error.to_string())),
             Err(error) if error.is_of_query() => self.failures.note(&error),
             checked => checked?,
         }

@@ -51,7 +51,7 @@ impl Prepared {
         mut columns: Vec<Column>,
         dialect: Dialect,
     ) -> Result<Self, Error> {
-        let invalid = |fault: String| Err(Error::File(format!("the query `{}` {fault}", query.name)));
+        let invalid = |fault: String| Err(Error::WrongColumns { query: query.name.to_string(), fault });
         if dialect != Dialect::Postgres {
             columns.iter_mut().for_each(|column| column.name.make_ascii_lowercase());
         }

@@ -1,10 +1,7 @@
 //! The triggers that mark each change of the tables that the file lists: their installation, and the check that the
 //! database has them.
 
-mod listed_table;
 mod statements;
-
-pub(crate) use listed_table::{ListedTable, TableEntry, is_identifier};
 
 use crate::{
     database::{Connection, Dialect, Failure, Patience},

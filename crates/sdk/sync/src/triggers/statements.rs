@@ -1,7 +1,12 @@
 //! Writes the SQL of the triggers. It does no I/O.
 
-use super::listed_table::{Concerned, Ids, ListedTable, with_row_named};
-use crate::{database::Dialect, file::Queries, marks::EVERYTHING, names::short_hash};
+use crate::{
+    database::Dialect,
+    file::Queries,
+    listed_table::{Concerned, Ids, ListedTable, with_row_named},
+    marks::EVERYTHING,
+    names::short_hash,
+};
 
 /// PostgreSQL cuts a longer name, and MySQL refuses it.
 const NAME_CHARS_MAX: usize = 63;

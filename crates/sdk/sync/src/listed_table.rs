@@ -21,22 +21,22 @@ pub(crate) struct TableEntry {
 pub(crate) struct ListedTable {
     pub(crate) name: String,
     /// Without any, a change concerns everything.
-    pub(super) concerned: Vec<Concerned>,
+    pub(crate) concerned: Vec<Concerned>,
     /// The columns whose change needs a mark. `None` stands for all columns.
-    pub(super) columns: Option<BTreeSet<String>>,
-    pub(super) has_triggers: bool,
+    pub(crate) columns: Option<BTreeSet<String>>,
+    pub(crate) has_triggers: bool,
 }
 
 /// The users or the containers that a row concerns.
 #[derive(Debug)]
-pub(super) struct Concerned {
+pub(crate) struct Concerned {
     /// `user`, or the type of the containers.
-    pub(super) kind: String,
-    pub(super) ids: Ids,
+    pub(crate) kind: String,
+    pub(crate) ids: Ids,
 }
 
 #[derive(Debug)]
-pub(super) enum Ids {
+pub(crate) enum Ids {
     Column(String),
     Query(String),
 }
@@ -87,7 +87,7 @@ impl ListedTable {
 }
 
 impl Ids {
-    pub(super) fn columns(&self) -> Vec<&str> {
+    pub(crate) fn columns(&self) -> Vec<&str> {
         match self {
             Self::Column(name) => vec![name],
             Self::Query(sql) => columns_of_row(sql).collect(),
@@ -96,7 +96,7 @@ impl Ids {
 }
 
 /// Returns the query with another name for the changed row, such as `OLD`.
-pub(super) fn with_row_named(sql: &str, row: &str) -> String {
+pub(crate) fn with_row_named(sql: &str, row: &str) -> String {
     let mut named = sql.to_owned();
     for position in positions_of_row(sql).collect::<Vec<_>>().into_iter().rev() {
         named.replace_range(position..position + ROW.len(), &format!("{row}."));
