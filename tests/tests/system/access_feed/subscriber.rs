@@ -103,7 +103,8 @@ impl Subscriber {
 }
 
 #[test]
-fn guide_shows_the_whole_subscriber() {
+fn guide_shows_the_whole_subscriber_which_stays_short() {
     let program = std::fs::read_to_string(PROGRAM).unwrap();
     assert!(include_str!("../../../../docs/integrate/feed-on-nats.md").contains(&program));
+    assert!(program.lines().count() <= 43);
 }
