@@ -4,6 +4,7 @@
 //! No step records that it was done. Each step looks at the store, the stream or the backups' place, so the same
 //! command can go on after an interruption.
 
+mod abandoned_commands;
 mod args;
 mod backup_files;
 mod evidence;

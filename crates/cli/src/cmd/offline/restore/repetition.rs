@@ -2,11 +2,11 @@
 //! default, because such a command may be a suspension that must last, or the very mistake that the restore undoes.
 
 use super::{
+    abandoned_commands::{AbandonedCommand, describe},
     args::Args,
     lists::{LINES_MAX, listing},
     questions,
     repeat_option::Repeat,
-    report::abandoned::{AbandonedCommand, describe},
 };
 use crate::{
     app::App,

@@ -1,54 +1,14 @@
-//! Lists the commands that `--until` abandons, beginning with the commands that took access away.
+//! The paragraphs of the report about the commands that `--until` abandons.
 
 use super::Report;
 use crate::cmd::{
-    offline::restore::lists::{FEW_LINES, LINES_MAX, listing, paragraph, username},
+    offline::restore::{
+        abandoned_commands::{AbandonedCommand, describe},
+        lists::{LINES_MAX, listing, paragraph},
+    },
     shared::values::counted,
 };
-use charter_events::{Namespace, Offset, SealedProfile, Timestamp};
-use charter_replay_tools::{
-    left_out::Words,
-    roll_forward::{Judgements, Recovery},
-};
-use serde::Serialize;
 use std::collections::BTreeMap;
-
-#[derive(Serialize)]
-pub(crate) struct AbandonedCommand {
-    /// The offset of its first event.
-    offset: Offset,
-    recorded_at: Timestamp,
-    actor: String,
-    reason: Option<String>,
-    pub(crate) takes_access: bool,
-    repeated: bool,
-    /// A sentence for each of its events.
-    events: Vec<String>,
-}
-
-pub(crate) fn describe(recovery: &Recovery, judgements: &Judgements) -> Vec<AbandonedCommand> {
-    let left_out = &recovery.remainder.left_out;
-    let usernames = |user, profile: &SealedProfile, integration: Option<&Namespace>| {
-        username(recovery, user, profile, integration)
-    };
-    let mut words = Words::new(&recovery.policy, &usernames);
-    let sentences: Vec<String> = left_out.iter().map(|event| words.describe(event)).collect();
-    let mut commands = Vec::new();
-    for command in &judgements.abandoned_commands {
-        let Some(first) = left_out.get(command.events.start) else { continue };
-        commands.push(AbandonedCommand {
-            offset: first.offset,
-            recorded_at: first.recorded_at,
-            actor: words.actor(&first.command.actor),
-            reason: first.command.reason.clone(),
-            takes_access: command.takes_access,
-            repeated: false,
-            events: sentences.get(command.events.clone()).unwrap_or_default().to_vec(),
-        });
-    }
-    commands.sort_by_key(|command| !command.takes_access);
-    commands
-}
 
 impl Report<'_> {
     pub(super) fn abandoned_commands(&self) -> Vec<AbandonedCommand> {
@@ -98,18 +58,4 @@ fn of_other_commands(commands: &[AbandonedCommand]) -> Option<String> {
     let lines: Vec<String> = by_actor.into_iter().filter_map(of_actor).collect();
     let heading = "These commands are abandoned, and took no access to a remaining object away:";
     (!lines.is_empty()).then(|| listing(heading, &lines, LINES_MAX))
-}
-
-impl AbandonedCommand {
-    pub(crate) fn line(&self) -> String {
-        format!("{} by {}: {}", self.offset, self.actor, self.summary())
-    }
-
-    fn summary(&self) -> String {
-        let shown: Vec<&str> = self.events.iter().take(FEW_LINES).map(String::as_str).collect();
-        match self.events.len() - shown.len() {
-            0 => shown.join("; "),
-            others => format!("{}; and {} more", shown.join("; "), counted(others, "event")),
-        }
-    }
 }

@@ -1,6 +1,6 @@
 //! Says what a restore did or would do, and what is left for the operator.
 
-pub(super) mod abandoned;
+mod abandoned;
 mod access;
 mod later_events;
 mod secrets;
