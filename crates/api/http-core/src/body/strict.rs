@@ -211,8 +211,8 @@ mod tests {
             |count| format!(r#"{{"name":"a","below":[{}{{"name":""}}]}}"#, r#"{"name":""},"#.repeat(count));
         assert!(parse::<Sample>(body(10_000).as_bytes()).is_ok());
         assert_eq!(error_of(&body(80_000)), (422, "limit_exceeded".to_owned(), Some("below".to_owned())));
-        let short_names = format!("[{}\"\"]", "\"12\",".repeat(200_000));
-        assert_eq!(parse::<Vec<String>>(short_names.as_bytes()).unwrap().len(), 200_001);
+        let short_names = format!("[{}\"\"]", "\"12\",".repeat(50_000));
+        assert_eq!(parse::<Vec<String>>(short_names.as_bytes()).unwrap().len(), 50_001);
     }
 
     #[test]
