@@ -114,11 +114,15 @@ async fn compressed_backup_that_is_cut_or_changed_is_a_bad_file() {
     let intact = check(&mut file.as_slice(), &mut |_| true).unwrap();
     assert_eq!(intact.bytes, file.len() as u64);
     let is_bad = |bytes: &[u8]| check(&mut &*bytes, &mut |_| true).is_err_and(|error| error.is_bad_file());
+    let text_of = |bytes: &[u8]| std::io::read_to_string(flate2::read::MultiGzDecoder::new(bytes)).ok();
 
+    assert!(text_of(&file).is_some());
     assert!(is_bad(&[file.as_slice(), b"\n"].concat()));
     for at in (GZIP_HEADER_BYTES..file.len()).rev().step_by(37) {
         let mut changed = file.clone();
         changed[at] ^= 0xff;
-        assert!(is_bad(&changed) && is_bad(&file[..at]), "byte {at}");
+        // Compression can refer to any of several equal texts, so a few changes leave the content as it was.
+        assert!(is_bad(&changed) || text_of(&changed) == text_of(&file), "changed byte {at}");
+        assert!(is_bad(&file[..at]), "cut at byte {at}");
     }
 }
