@@ -29,6 +29,7 @@ impl Tool {
     pub const HISTORY: Self = Self("history");
     pub const KERBEROS: Self = Self("kerberos");
     pub const KUBERNETES: Self = Self("kubernetes");
+    pub const MARIADB: Self = Self("mariadb");
     pub const MINETEST: Self = Self("minetest");
     pub const MOUNT: Self = Self("mount");
     pub const MYSQL: Self = Self("mysql");
