@@ -1056,6 +1056,18 @@ channels:
     messages:
       v1:
         $ref: '#/components/messages/installation.created.v1'
+  integration.access_withheld:
+    address: charter.{log}.integration.access_withheld
+    title: integration.access_withheld
+    description: "Access of a vanished user or customer is kept for a confirmation. Another event ends that access."
+    servers:
+      - $ref: '#/servers/nats'
+    parameters:
+      log:
+        $ref: '#/components/parameters/log'
+    messages:
+      v1:
+        $ref: '#/components/messages/integration.access_withheld.v1'
   integration.acted:
     address: charter.{log}.integration.acted
     title: integration.acted
@@ -1104,6 +1116,18 @@ channels:
     messages:
       v1:
         $ref: '#/components/messages/integration.created.v1'
+  integration.max_age_changed:
+    address: charter.{log}.integration.max_age_changed
+    title: integration.max_age_changed
+    description: "An administrator has set how long a change of an integration's tables may take to reach Charter."
+    servers:
+      - $ref: '#/servers/nats'
+    parameters:
+      log:
+        $ref: '#/components/parameters/log'
+    messages:
+      v1:
+        $ref: '#/components/messages/integration.max_age_changed.v1'
   integration.removal_started:
     address: charter.{log}.integration.removal_started
     title: integration.removal_started
@@ -1140,6 +1164,54 @@ channels:
     messages:
       v1:
         $ref: '#/components/messages/integration.resource_added.v1'
+  integration.row_confirmed:
+    address: charter.{log}.integration.row_confirmed
+    title: integration.row_confirmed
+    description: "An operator has confirmed that a returned id means the same user or customer as before. Later events of the same command give the access back."
+    servers:
+      - $ref: '#/servers/nats'
+    parameters:
+      log:
+        $ref: '#/components/parameters/log'
+    messages:
+      v1:
+        $ref: '#/components/messages/integration.row_confirmed.v1'
+  integration.row_returned:
+    address: charter.{log}.integration.row_returned
+    title: integration.row_returned
+    description: "An integration's tables have the id of a vanished user or customer again."
+    servers:
+      - $ref: '#/servers/nats'
+    parameters:
+      log:
+        $ref: '#/components/parameters/log'
+    messages:
+      v1:
+        $ref: '#/components/messages/integration.row_returned.v1'
+  integration.row_vanished:
+    address: charter.{log}.integration.row_vanished
+    title: integration.row_vanished
+    description: "An integration's tables lack a user or a customer. Other events end the access, and the deletion follows after 30 days."
+    servers:
+      - $ref: '#/servers/nats'
+    parameters:
+      log:
+        $ref: '#/components/parameters/log'
+    messages:
+      v1:
+        $ref: '#/components/messages/integration.row_vanished.v1'
+  integration.sync_started:
+    address: charter.{log}.integration.sync_started
+    title: integration.sync_started
+    description: "`charter application sync --follow` has completed its first pass. The maximum age applies from now on."
+    servers:
+      - $ref: '#/servers/nats'
+    parameters:
+      log:
+        $ref: '#/components/parameters/log'
+    messages:
+      v1:
+        $ref: '#/components/messages/integration.sync_started.v1'
   keeper.replaced:
     address: charter.{log}.keeper.replaced
     title: keeper.replaced
@@ -2245,6 +2317,14 @@ operations:
       $ref: '#/channels/installation.created'
     messages:
       - $ref: '#/channels/installation.created/messages/v1'
+  integration.access_withheld:
+    action: send
+    summary: Charter publishes each `integration.access_withheld`.
+    description: In the order of the log, each once, when it is durable.
+    channel:
+      $ref: '#/channels/integration.access_withheld'
+    messages:
+      - $ref: '#/channels/integration.access_withheld/messages/v1'
   integration.acted:
     action: send
     summary: Charter publishes each `integration.acted`.
@@ -2277,6 +2357,14 @@ operations:
       $ref: '#/channels/integration.created'
     messages:
       - $ref: '#/channels/integration.created/messages/v1'
+  integration.max_age_changed:
+    action: send
+    summary: Charter publishes each `integration.max_age_changed`.
+    description: In the order of the log, each once, when it is durable.
+    channel:
+      $ref: '#/channels/integration.max_age_changed'
+    messages:
+      - $ref: '#/channels/integration.max_age_changed/messages/v1'
   integration.removal_started:
     action: send
     summary: Charter publishes each `integration.removal_started`.
@@ -2301,6 +2389,38 @@ operations:
       $ref: '#/channels/integration.resource_added'
     messages:
       - $ref: '#/channels/integration.resource_added/messages/v1'
+  integration.row_confirmed:
+    action: send
+    summary: Charter publishes each `integration.row_confirmed`.
+    description: In the order of the log, each once, when it is durable.
+    channel:
+      $ref: '#/channels/integration.row_confirmed'
+    messages:
+      - $ref: '#/channels/integration.row_confirmed/messages/v1'
+  integration.row_returned:
+    action: send
+    summary: Charter publishes each `integration.row_returned`.
+    description: In the order of the log, each once, when it is durable.
+    channel:
+      $ref: '#/channels/integration.row_returned'
+    messages:
+      - $ref: '#/channels/integration.row_returned/messages/v1'
+  integration.row_vanished:
+    action: send
+    summary: Charter publishes each `integration.row_vanished`.
+    description: In the order of the log, each once, when it is durable.
+    channel:
+      $ref: '#/channels/integration.row_vanished'
+    messages:
+      - $ref: '#/channels/integration.row_vanished/messages/v1'
+  integration.sync_started:
+    action: send
+    summary: Charter publishes each `integration.sync_started`.
+    description: In the order of the log, each once, when it is durable.
+    channel:
+      $ref: '#/channels/integration.sync_started'
+    messages:
+      - $ref: '#/channels/integration.sync_started/messages/v1'
   keeper.replaced:
     action: send
     summary: Charter publishes each `keeper.replaced`.
@@ -5867,6 +5987,45 @@ components:
             charter-hash: "8f1e0a02db56d15c7d400a7b627803442236610924d858ef61362b7c4a6675e7"
             charter-prev-hash: "0000000000000000000000000000000000000000000000000000000000000000"
           payload: {"offset":1,"event_id":"01935f3a-7c00-7000-8000-000000000002","command_id":"01935f3a-7c00-7000-8000-000000000003","command_index":0,"command_size":1,"type":"installation.created","schema":1,"recorded_at":"2026-03-01T12:00:00Z","actor":{"kind":"user","id":"01935f3a-7c00-7000-8000-000000000004"},"via":"api","request_id":"req-1","reason":"an example","payload":{"name":"Example Games"},"prev_hash":"0000000000000000000000000000000000000000000000000000000000000000","hash":"8f1e0a02db56d15c7d400a7b627803442236610924d858ef61362b7c4a6675e7"}
+    integration.access_withheld.v1:
+      name: integration.access_withheld.v1
+      title: integration.access_withheld, version 1
+      summary: "Access of a vanished user or customer is kept for a confirmation. Another event ends that access."
+      contentType: application/json
+      headers:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/headers'
+          - properties:
+              ce-type:
+                const: charter.integration.access_withheld.v1
+      payload:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/envelope'
+          - properties:
+              type:
+                const: integration.access_withheld
+              schema:
+                const: 1
+              payload:
+                $ref: './integration.access_withheld.v1.json'
+      examples:
+        - name: example
+          summary: The first event of a log, by a user.
+          headers:
+            Nats-Expected-Last-Sequence: "0"
+            Nats-Msg-Id: "01935f3a-7c00-7000-8000-000000000001:1"
+            ce-datacontenttype: "application/json"
+            ce-id: "01935f3a-7c00-7000-8000-000000000002"
+            ce-sequence: "00000000000000000001"
+            ce-source: "urn:charter:01935f3a-7c00-7000-8000-000000000001"
+            ce-specversion: "1.0"
+            ce-time: "2026-03-01T12:00:00Z"
+            ce-type: "charter.integration.access_withheld.v1"
+            charter-hash: "fd789fc5df2347eb3eae4d6ffe0030a594318dd942f136627094df7997ee69bb"
+            charter-prev-hash: "0000000000000000000000000000000000000000000000000000000000000000"
+          payload: {"offset":1,"event_id":"01935f3a-7c00-7000-8000-000000000002","command_id":"01935f3a-7c00-7000-8000-000000000003","command_index":0,"command_size":1,"type":"integration.access_withheld","schema":1,"recorded_at":"2026-03-01T12:00:00Z","actor":{"kind":"user","id":"01935f3a-7c00-7000-8000-000000000004"},"via":"api","request_id":"req-1","reason":"an example","payload":{"integration":"0195a3c0-7e10-7000-8000-00000000d0c5","row":{"user":"0195a3c0-7e10-7000-8000-000000000a11"},"access":{"ownership":{"object":"019b0000-0000-7000-8000-0000000000f9","user":"0195a3c0-7e10-7000-8000-000000000a11"}}},"prev_hash":"0000000000000000000000000000000000000000000000000000000000000000","hash":"fd789fc5df2347eb3eae4d6ffe0030a594318dd942f136627094df7997ee69bb"}
     integration.acted.v1:
       name: integration.acted.v1
       title: integration.acted, version 1
@@ -6023,6 +6182,45 @@ components:
             charter-hash: "0808192b386ae2359b312377eea4a734822440446edabd5da4889aaaaee68d38"
             charter-prev-hash: "0000000000000000000000000000000000000000000000000000000000000000"
           payload: {"offset":1,"event_id":"01935f3a-7c00-7000-8000-000000000002","command_id":"01935f3a-7c00-7000-8000-000000000003","command_index":0,"command_size":1,"type":"integration.created","schema":1,"recorded_at":"2026-03-01T12:00:00Z","actor":{"kind":"user","id":"01935f3a-7c00-7000-8000-000000000004"},"via":"api","request_id":"req-1","reason":"an example","payload":{"integration":"0195a3c0-7e10-7000-8000-00000000d0c5","name":"docs","folder":"0195a3c0-7e10-7000-8000-00000000f01d","acts_for":[],"quota":{"users":1000000,"groups":100000,"roles":1000,"objects":1000000,"grants":5000000}},"prev_hash":"0000000000000000000000000000000000000000000000000000000000000000","hash":"0808192b386ae2359b312377eea4a734822440446edabd5da4889aaaaee68d38"}
+    integration.max_age_changed.v1:
+      name: integration.max_age_changed.v1
+      title: integration.max_age_changed, version 1
+      summary: "An administrator has set how long a change of an integration's tables may take to reach Charter."
+      contentType: application/json
+      headers:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/headers'
+          - properties:
+              ce-type:
+                const: charter.integration.max_age_changed.v1
+      payload:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/envelope'
+          - properties:
+              type:
+                const: integration.max_age_changed
+              schema:
+                const: 1
+              payload:
+                $ref: './integration.max_age_changed.v1.json'
+      examples:
+        - name: example
+          summary: The first event of a log, by a user.
+          headers:
+            Nats-Expected-Last-Sequence: "0"
+            Nats-Msg-Id: "01935f3a-7c00-7000-8000-000000000001:1"
+            ce-datacontenttype: "application/json"
+            ce-id: "01935f3a-7c00-7000-8000-000000000002"
+            ce-sequence: "00000000000000000001"
+            ce-source: "urn:charter:01935f3a-7c00-7000-8000-000000000001"
+            ce-specversion: "1.0"
+            ce-time: "2026-03-01T12:00:00Z"
+            ce-type: "charter.integration.max_age_changed.v1"
+            charter-hash: "9b4af231233c0b3117610941b1011fe573e93e021e88ffd62e76e99d069cc004"
+            charter-prev-hash: "0000000000000000000000000000000000000000000000000000000000000000"
+          payload: {"offset":1,"event_id":"01935f3a-7c00-7000-8000-000000000002","command_id":"01935f3a-7c00-7000-8000-000000000003","command_index":0,"command_size":1,"type":"integration.max_age_changed","schema":1,"recorded_at":"2026-03-01T12:00:00Z","actor":{"kind":"user","id":"01935f3a-7c00-7000-8000-000000000004"},"via":"api","request_id":"req-1","reason":"an example","payload":{"integration":"0195a3c0-7e10-7000-8000-00000000d0c5","seconds":300},"prev_hash":"0000000000000000000000000000000000000000000000000000000000000000","hash":"9b4af231233c0b3117610941b1011fe573e93e021e88ffd62e76e99d069cc004"}
     integration.removal_started.v1:
       name: integration.removal_started.v1
       title: integration.removal_started, version 1
@@ -6140,6 +6338,162 @@ components:
             charter-hash: "cbcc1d2c3762abfa61286797cf852b2ec8a589839279d4988cd2de65f7694275"
             charter-prev-hash: "0000000000000000000000000000000000000000000000000000000000000000"
           payload: {"offset":1,"event_id":"01935f3a-7c00-7000-8000-000000000002","command_id":"01935f3a-7c00-7000-8000-000000000003","command_index":0,"command_size":1,"type":"integration.resource_added","schema":1,"recorded_at":"2026-03-01T12:00:00Z","actor":{"kind":"user","id":"01935f3a-7c00-7000-8000-000000000004"},"via":"api","request_id":"req-1","reason":"an example","payload":{"integration":"0195a3c0-7e10-7000-8000-00000000d0c5","resource":{"kind":"user","id":"0195a3c0-7e10-7000-8000-0000000a11ce"}},"prev_hash":"0000000000000000000000000000000000000000000000000000000000000000","hash":"cbcc1d2c3762abfa61286797cf852b2ec8a589839279d4988cd2de65f7694275"}
+    integration.row_confirmed.v1:
+      name: integration.row_confirmed.v1
+      title: integration.row_confirmed, version 1
+      summary: "An operator has confirmed that a returned id means the same user or customer as before. Later events of the same command give the access back."
+      contentType: application/json
+      headers:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/headers'
+          - properties:
+              ce-type:
+                const: charter.integration.row_confirmed.v1
+      payload:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/envelope'
+          - properties:
+              type:
+                const: integration.row_confirmed
+              schema:
+                const: 1
+              payload:
+                $ref: './integration.row_confirmed.v1.json'
+      examples:
+        - name: example
+          summary: The first event of a log, by a user.
+          headers:
+            Nats-Expected-Last-Sequence: "0"
+            Nats-Msg-Id: "01935f3a-7c00-7000-8000-000000000001:1"
+            ce-datacontenttype: "application/json"
+            ce-id: "01935f3a-7c00-7000-8000-000000000002"
+            ce-sequence: "00000000000000000001"
+            ce-source: "urn:charter:01935f3a-7c00-7000-8000-000000000001"
+            ce-specversion: "1.0"
+            ce-time: "2026-03-01T12:00:00Z"
+            ce-type: "charter.integration.row_confirmed.v1"
+            charter-hash: "2f9f7a8f005775612c575fccf10561d468947929b7fec116295a78566b9c343e"
+            charter-prev-hash: "0000000000000000000000000000000000000000000000000000000000000000"
+          payload: {"offset":1,"event_id":"01935f3a-7c00-7000-8000-000000000002","command_id":"01935f3a-7c00-7000-8000-000000000003","command_index":0,"command_size":1,"type":"integration.row_confirmed","schema":1,"recorded_at":"2026-03-01T12:00:00Z","actor":{"kind":"user","id":"01935f3a-7c00-7000-8000-000000000004"},"via":"api","request_id":"req-1","reason":"an example","payload":{"integration":"0195a3c0-7e10-7000-8000-00000000d0c5","row":{"user":"0195a3c0-7e10-7000-8000-000000000a11"},"settled":1},"prev_hash":"0000000000000000000000000000000000000000000000000000000000000000","hash":"2f9f7a8f005775612c575fccf10561d468947929b7fec116295a78566b9c343e"}
+    integration.row_returned.v1:
+      name: integration.row_returned.v1
+      title: integration.row_returned, version 1
+      summary: "An integration's tables have the id of a vanished user or customer again."
+      contentType: application/json
+      headers:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/headers'
+          - properties:
+              ce-type:
+                const: charter.integration.row_returned.v1
+      payload:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/envelope'
+          - properties:
+              type:
+                const: integration.row_returned
+              schema:
+                const: 1
+              payload:
+                $ref: './integration.row_returned.v1.json'
+      examples:
+        - name: example
+          summary: The first event of a log, by a user.
+          headers:
+            Nats-Expected-Last-Sequence: "0"
+            Nats-Msg-Id: "01935f3a-7c00-7000-8000-000000000001:1"
+            ce-datacontenttype: "application/json"
+            ce-id: "01935f3a-7c00-7000-8000-000000000002"
+            ce-sequence: "00000000000000000001"
+            ce-source: "urn:charter:01935f3a-7c00-7000-8000-000000000001"
+            ce-specversion: "1.0"
+            ce-time: "2026-03-01T12:00:00Z"
+            ce-type: "charter.integration.row_returned.v1"
+            charter-hash: "c333cf6964b5201ec181c14768a28f3f9c99f31d9e3a1ad79753a9c1c7d66771"
+            charter-prev-hash: "0000000000000000000000000000000000000000000000000000000000000000"
+          payload: {"offset":1,"event_id":"01935f3a-7c00-7000-8000-000000000002","command_id":"01935f3a-7c00-7000-8000-000000000003","command_index":0,"command_size":1,"type":"integration.row_returned","schema":1,"recorded_at":"2026-03-01T12:00:00Z","actor":{"kind":"user","id":"01935f3a-7c00-7000-8000-000000000004"},"via":"api","request_id":"req-1","reason":"an example","payload":{"integration":"0195a3c0-7e10-7000-8000-00000000d0c5","row":{"user":"0195a3c0-7e10-7000-8000-000000000a11"}},"prev_hash":"0000000000000000000000000000000000000000000000000000000000000000","hash":"c333cf6964b5201ec181c14768a28f3f9c99f31d9e3a1ad79753a9c1c7d66771"}
+    integration.row_vanished.v1:
+      name: integration.row_vanished.v1
+      title: integration.row_vanished, version 1
+      summary: "An integration's tables lack a user or a customer. Other events end the access, and the deletion follows after 30 days."
+      contentType: application/json
+      headers:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/headers'
+          - properties:
+              ce-type:
+                const: charter.integration.row_vanished.v1
+      payload:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/envelope'
+          - properties:
+              type:
+                const: integration.row_vanished
+              schema:
+                const: 1
+              payload:
+                $ref: './integration.row_vanished.v1.json'
+      examples:
+        - name: example
+          summary: The first event of a log, by a user.
+          headers:
+            Nats-Expected-Last-Sequence: "0"
+            Nats-Msg-Id: "01935f3a-7c00-7000-8000-000000000001:1"
+            ce-datacontenttype: "application/json"
+            ce-id: "01935f3a-7c00-7000-8000-000000000002"
+            ce-sequence: "00000000000000000001"
+            ce-source: "urn:charter:01935f3a-7c00-7000-8000-000000000001"
+            ce-specversion: "1.0"
+            ce-time: "2026-03-01T12:00:00Z"
+            ce-type: "charter.integration.row_vanished.v1"
+            charter-hash: "23604ee2b70709b10e68b76413b0fcfc17070587fda57c54bf7747f6439ec402"
+            charter-prev-hash: "0000000000000000000000000000000000000000000000000000000000000000"
+          payload: {"offset":1,"event_id":"01935f3a-7c00-7000-8000-000000000002","command_id":"01935f3a-7c00-7000-8000-000000000003","command_index":0,"command_size":1,"type":"integration.row_vanished","schema":1,"recorded_at":"2026-03-01T12:00:00Z","actor":{"kind":"user","id":"01935f3a-7c00-7000-8000-000000000004"},"via":"api","request_id":"req-1","reason":"an example","payload":{"integration":"0195a3c0-7e10-7000-8000-00000000d0c5","row":{"user":"0195a3c0-7e10-7000-8000-000000000a11"}},"prev_hash":"0000000000000000000000000000000000000000000000000000000000000000","hash":"23604ee2b70709b10e68b76413b0fcfc17070587fda57c54bf7747f6439ec402"}
+    integration.sync_started.v1:
+      name: integration.sync_started.v1
+      title: integration.sync_started, version 1
+      summary: "`charter application sync --follow` has completed its first pass. The maximum age applies from now on."
+      contentType: application/json
+      headers:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/headers'
+          - properties:
+              ce-type:
+                const: charter.integration.sync_started.v1
+      payload:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/envelope'
+          - properties:
+              type:
+                const: integration.sync_started
+              schema:
+                const: 1
+              payload:
+                $ref: './integration.sync_started.v1.json'
+      examples:
+        - name: example
+          summary: The first event of a log, by a user.
+          headers:
+            Nats-Expected-Last-Sequence: "0"
+            Nats-Msg-Id: "01935f3a-7c00-7000-8000-000000000001:1"
+            ce-datacontenttype: "application/json"
+            ce-id: "01935f3a-7c00-7000-8000-000000000002"
+            ce-sequence: "00000000000000000001"
+            ce-source: "urn:charter:01935f3a-7c00-7000-8000-000000000001"
+            ce-specversion: "1.0"
+            ce-time: "2026-03-01T12:00:00Z"
+            ce-type: "charter.integration.sync_started.v1"
+            charter-hash: "f7dc8071471b91e67ef658a3d7b57095b9b7c330085c6bd48ba52642ebae3a9b"
+            charter-prev-hash: "0000000000000000000000000000000000000000000000000000000000000000"
+          payload: {"offset":1,"event_id":"01935f3a-7c00-7000-8000-000000000002","command_id":"01935f3a-7c00-7000-8000-000000000003","command_index":0,"command_size":1,"type":"integration.sync_started","schema":1,"recorded_at":"2026-03-01T12:00:00Z","actor":{"kind":"user","id":"01935f3a-7c00-7000-8000-000000000004"},"via":"api","request_id":"req-1","reason":"an example","payload":{"integration":"0195a3c0-7e10-7000-8000-00000000d0c5"},"prev_hash":"0000000000000000000000000000000000000000000000000000000000000000","hash":"f7dc8071471b91e67ef658a3d7b57095b9b7c330085c6bd48ba52642ebae3a9b"}
     keeper.replaced.v1:
       name: keeper.replaced.v1
       title: keeper.replaced, version 1

@@ -75,6 +75,7 @@ impl Command {
                 | Self::ApplyChanges(_)
                 | Self::ApplyGuardedChanges(_)
                 | Self::RepairDifferences(_)
+                | Self::ConfirmRows(_)
                 | Self::ApplyCatalogFile(_)
                 | Self::Undo(_)
         )

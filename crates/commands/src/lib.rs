@@ -56,6 +56,7 @@ mod reserved;
 pub mod roles;
 mod rules;
 mod staging;
+mod stale_commands;
 mod user_budgets;
 pub mod users;
 
@@ -81,6 +82,7 @@ pub use proof_demand::{FRESH_PROOF_SECONDS, ProofDemand, own_factors_refusal};
 pub use recorded_reason::{Purpose, RecordedReason, Undoes};
 pub use refusal::{Class, Code, REFUSALS, Refusal};
 pub use rules::privilege::is_link_usable;
+pub use stale_commands::stale_data_behind;
 
 use charter_policy::Policy;
 use command::commands;
@@ -119,6 +121,8 @@ commands! {
     "integration.change" integrations::ChangeIntegration;
     "integration.remove" integrations::RemoveIntegration;
     "integration.state_revision" integrations::StateRevision;
+    "integration.start_sync" integrations::StartSync;
+    "integration.confirm_rows" goals::ConfirmRows;
     "escalation.give_eligibility" escalations::GiveEligibility;
     "escalation.withdraw_eligibility" escalations::WithdrawEligibility;
     "escalation.request" escalations::RequestEscalation;

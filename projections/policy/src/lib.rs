@@ -41,7 +41,7 @@ pub use features::{
     agents::{Agent, AgentCredential, CertificateFault, Job, JobState, SupersededCertificate},
     apps::{AppDeploys, LastSwitch, StartedDeploy},
     factors::Factor,
-    integrations::{FOLDER_PERMISSIONS, Integration},
+    integrations::{Absence, DEFAULT_MAX_AGE_SECONDS, FOLDER_PERMISSIONS, Integration, SyncSettings},
     modules::{InstalledModule, ModuleConnection, UninstallStage},
 };
 pub use list_filter::{ContainerFilter, FILTER_IDS_MAX, FilterError, FilterQuery, FilterReader, ListFilter};
@@ -64,6 +64,7 @@ pub use questions::{
     access_map::{AccessMap, CellPart, MapRow},
     allowed_objects::AllowedPositions,
     prepared_check::PreparedCheck,
+    staleness::{StaleData, Staleness, SyncProgress},
     unregistered::{DecisionInParent, ObjectInParent},
 };
 pub use recent_changes::{ChangesSince, RECENT_CHANGES_MAX, RecentChange};

@@ -102,7 +102,9 @@ async fn write_lines(
     }
     // Release 0.6.0 does not know these records, and would take the file for damaged.
     if matches!(encoding, Encoding::Compressed(_)) {
-        records(store, RecordKind::InactiveIssuer, &mut lines, encoding).await?;
+        for kind in [RecordKind::InactiveIssuer, RecordKind::SyncReport] {
+            records(store, kind, &mut lines, encoding).await?;
+        }
     }
     for kind in ACTIVITY_RECORDS {
         records(store, kind, &mut lines, &Encoding::Plain).await?;

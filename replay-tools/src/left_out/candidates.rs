@@ -94,7 +94,12 @@ impl States<'_> {
                 let other = self.lost.integration_of_service(own.service)?;
                 let shared =
                     own.acts_for.iter().copied().filter(|group| other.acts_for.contains(group)).collect();
-                let command = ChangeIntegration { name: name.clone(), acts_for: Some(shared), quota: None };
+                let command = ChangeIntegration {
+                    name: name.clone(),
+                    max_age_seconds: None,
+                    acts_for: Some(shared),
+                    quota: None,
+                };
                 Candidate::new(command, Risk::None, &[own.service.as_uuid()])
             }
             // Access and memberships are compared below. Only a forged event may be behind the other differences, and

@@ -91,6 +91,7 @@ fn effect_of(stored: &StoredEvent) -> TypicalEffect {
         | Event::UserRegistered(_)
         | Event::IntegrationActed(_)
         | Event::IntegrationChecked(_)
+        | Event::IntegrationSyncStarted(_)
         | Event::IntegrationResourceAdded(_) => TypicalEffect::None,
         _ => TypicalEffect::Depends,
     }

@@ -303,6 +303,7 @@ async fn factors_spent_proofs_and_keys_are_restored_unless_their_user_was_erased
                 | RecordKind::DecisionPeriod
                 | RecordKind::LostRecords
                 | RecordKind::InactiveIssuer
+                | RecordKind::SyncReport
         );
         // No factor of the log has the record without a user.
         let first = usize::from(kind == RecordKind::Factor);

@@ -3,6 +3,7 @@
 use crate::{
     catalog::CatalogDocument,
     common::{GroupRef, ScopeRef, Secret, UserRef},
+    sync::SyncStatus,
 };
 use charter_events::{ExternalId, Namespace, Offset, Timestamp};
 use serde::{Deserialize, Serialize};
@@ -26,6 +27,12 @@ pub struct Integration {
     pub quota: IntegrationCounts,
     /// How much it has.
     pub usage: IntegrationCounts,
+    /// How long a change of its tables may take to reach Charter. Absent if there is no limit.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub max_age_seconds: Option<u32>,
+    /// Present once `charter application sync --follow` has completed a pass. The maximum age applies from then on.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub sync: Option<SyncStatus>,
     /// When it was created.
     #[schema(value_type = String, format = DateTime)]
     pub created_at: Timestamp,
@@ -147,6 +154,10 @@ pub struct IntegrationPatch {
     /// How much it may create.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub quota: Option<IntegrationQuota>,
+    /// How long a change of its tables may take to reach Charter: 5 to 86,400, or 0 for no limit.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(maximum = 86400)]
+    pub max_age_seconds: Option<u32>,
 }
 
 /// The confirmation of a removal.

@@ -58,6 +58,7 @@ mod servers;
 mod session;
 mod sign_ins;
 mod summary;
+mod sync;
 mod terminal;
 mod undo;
 mod users;
@@ -200,6 +201,10 @@ pub use sign_ins::{SignInEntry, SignInList, SignInOutcome, SignInProof};
 pub use summary::{
     AccessSummary, CountedUsers, OverruledDenies, SummaryApproval, SummaryCause, SummaryCauseKind,
     SummaryException, SummaryExtent, SummaryGroup, SummaryLine, SummaryLineKind, SummaryPlace,
+};
+pub use sync::{
+    ReturnedRow, RowsConfirmation, RowsConfirmed, SYNC_LAGS_MAX, SyncCurrent, SyncHead, SyncLag,
+    SyncProgress, SyncReport, SyncState, SyncStatus,
 };
 pub use terminal::{TerminalConfirmation, TerminalRedirect, TerminalSignIn};
 pub use undo::{UndoBlocker, UndoRequest, UndoResponse};

@@ -1,5 +1,6 @@
 //! Permission checks and searches. Every decision comes from the same evaluation and contains its reason.
 
+use crate::SyncProgress;
 use crate::{
     ceilings::Ceiling,
     common::{GroupRef, ObjectRef, ScopeRef, SubjectKind, UserRef},
@@ -7,6 +8,7 @@ use crate::{
 };
 use charter_events::{CeilingId, GrantId, Offset, PermissionKey, Timestamp, UserId};
 use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
 use utoipa::ToSchema;
 
 /// A check of whether a user has a permission on a scope.
@@ -447,6 +449,10 @@ pub struct LogInfo {
     /// The losses of events that operators have accepted. No event records them, so an export names them separately.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub lost_times: Vec<LostTime>,
+    /// The last report of each application whose tables are synchronized, by the id of its service.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    #[schema(value_type = BTreeMap<String, SyncProgress>)]
+    pub sync: BTreeMap<charter_events::UserId, SyncProgress>,
 }
 
 /// A time whose events were lost.

@@ -108,6 +108,9 @@ fn who_can(
     let key =
         key.filter(|_| names::is_user(&request.app.config, &subject.kind)).ok_or_else(Problem::not_found)?;
     views::require_for_objects(request, &key, "action")?;
+    if let Some(stale) = request.staleness().of_all_users(&request.policy, scope) {
+        return Err(stale.into());
+    }
     let mut found = request.policy.who_can(&key, scope, request.now, page.page());
     if !request.caller.token_allows(&key) {
         // The permissions of the caller's token don't allow the key. An evaluation would deny the caller, so they are
@@ -143,6 +146,7 @@ fn allowed_resources(
         key.filter(|_| names::is_user(&request.app.config, &subject.kind)).ok_or_else(Problem::not_found)?;
     views::require_for_objects(request, &key, "action")?;
     let object_type = &request.object_type(&resource.kind).ok_or_else(Problem::not_found)?.definition.name;
+    request.require_current_list(question_subject.user, object_type.as_str(), request.widest_scope())?;
     let found =
         views::allowed_objects(request, &question_subject, &key, object_type.as_str(), &search_page.page);
     let entity = |row: &ListedObject<'_>| FoundEntity {
@@ -184,6 +188,7 @@ fn allowed_actions(
     if !names::is_user(&request.app.config, &subject.kind) {
         return Ok(no_results());
     }
+    request.require_current(about.user, scope)?;
     request.record_effective(about.user, scope, &entries);
     let allowed = entries.iter().filter(|entry| entry.state == EffectiveState::Allowed);
     let of_type = allowed.filter(|entry| {

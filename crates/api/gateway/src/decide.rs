@@ -7,7 +7,7 @@ use crate::{
     codes::{self, Code},
     further_requests::{access_to_destination, refuse_other_protocols},
     identify::{Proof, identify},
-    permission::{Purpose, is_allowed},
+    permission::{Purpose, is_allowed, require_current},
     request::{Allowed, Answer, KEEP_AUTHORIZATION, OriginalRequest, Outcome, Redirect, USER, USER_ID},
     routes::{Access, Application, Challenge, Match, Routes},
     sign_in,
@@ -105,6 +105,7 @@ impl Gateway {
         findings.version = policy.version();
         let (caller, user) = self.active_user(&policy, proof).ok_or_else(Problem::identity_unknown)?;
         findings.user = Some(user);
+        needed().try_for_each(|access| require_current(&self.app.control, &policy, &caller, access))?;
         let is_admitted = |access| is_allowed(&self.app.control, &policy, &caller, access, Purpose::Admit);
         if let Some(missing) = needed().find(|access| !is_admitted(*access)) {
             // An object that does not exist gets the same answer.

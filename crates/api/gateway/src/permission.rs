@@ -3,6 +3,7 @@
 use crate::routes::Access;
 use charter_control::{ControlPlane, decision_log::Source};
 use charter_events::{ObjectType, Pattern, Scope};
+use charter_http_core::problem::Problem;
 use charter_policy::{AccessControl, Caller, Policy};
 
 /// What a decision is for.
@@ -41,6 +42,24 @@ pub(crate) fn is_allowed(
                 decision.is_ok_and(|decision| decision.allowed())
             })
         }
+    }
+}
+
+/// Refuses a yes that would rest on stale data of an application. A no stays a no, which hides whether the object
+/// exists.
+pub(crate) fn require_current(
+    control: &ControlPlane,
+    policy: &Policy,
+    caller: &Caller,
+    access: &Access,
+) -> Result<(), Problem> {
+    let staleness = control.sync_reports().staleness(policy, control.now());
+    if staleness.is_empty() {
+        return Ok(());
+    }
+    match scope_of(policy, access).and_then(|scope| staleness.of_check(policy, caller.user(), scope)) {
+        Some(stale) if is_allowed(control, policy, caller, access, Purpose::Describe) => Err(stale.into()),
+        _ => Ok(()),
     }
 }
 

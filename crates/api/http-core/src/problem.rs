@@ -427,6 +427,7 @@ impl From<CommandError> for Problem {
             }
             CommandError::Unavailable { .. }
             | CommandError::UpgradeInProgress { .. }
+            | CommandError::SyncStale(_)
             | CommandError::QueueFull
             | CommandError::PreviewsBusy => Self::overloaded(code, detail),
             // The preview is taken from its slot instead.

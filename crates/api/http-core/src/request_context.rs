@@ -30,6 +30,7 @@ mod pagination;
 mod recording;
 mod remembering;
 mod sight;
+mod staleness;
 
 pub use crate::parameter::PAGE_ROWS_MAX;
 pub use pagination::PageRequest;

@@ -186,6 +186,9 @@ fn complete_operation(operation: &mut Operation, route: &RouteRule) {
         if let RefOr::T(response) = response {
             rename_schemas(response);
             add_header_refs(response, &[POLICY_VERSION, POLICY_STALE]);
+            if route.gate != Gate::Public && !route.is_decision && !route.writes {
+                add_header_refs(response, &[SYNC_STALE]);
+            }
             // Probes have no rate limit.
             if !route.has(Mark::Probe) {
                 add_header_refs(response, &[RATE_LIMIT, RATE_LIMIT_POLICY]);
@@ -216,7 +219,7 @@ fn rename_schemas(response: &mut Response) {
 }
 
 /// Returns the headers that many responses have. Each is described once, and responses refer to it.
-fn common_headers() -> [(&'static str, Header); 6] {
+fn common_headers() -> [(&'static str, Header); 7] {
     let header = |description: &str, schema: Schema| {
         HeaderBuilder::new().description(Some(description)).schema(Some(schema)).build()
     };
@@ -237,6 +240,7 @@ fn common_headers() -> [(&'static str, Header); 6] {
                 integer(),
             ),
         ),
+        (SYNC_STALE, header("The applications with stale data, if the response may rest on it", text())),
         (RATE_LIMIT, header(level, text())),
         (RATE_LIMIT_POLICY, header(policy, text())),
         (CREDENTIALS_ENDED, header(ended, number(1, None))),
@@ -246,6 +250,7 @@ fn common_headers() -> [(&'static str, Header); 6] {
 
 const POLICY_VERSION: &str = "Policy-Version";
 const POLICY_STALE: &str = "Policy-Stale";
+const SYNC_STALE: &str = "Sync-Stale";
 const RATE_LIMIT: &str = "RateLimit";
 const RATE_LIMIT_POLICY: &str = "RateLimit-Policy";
 const RETRY_AFTER: &str = "Retry-After";

@@ -147,6 +147,11 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "The follower {{ $labels.instance }} has stopped, and needs a restart"
+      - alert: CharterApplicationStale
+        expr: max by (cluster, namespace, job, application) (charter_application_stale) == 1
+        labels: {severity: critical}
+        annotations:
+          summary: "Charter refuses checks of {{ $labels.application }}, because its data is stale: see the log of sync"
       # These come from `charter application sync --follow`. Give the copies of each application a job of their own.
       - alert: CharterSyncAbsent
         expr: >-

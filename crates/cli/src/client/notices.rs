@@ -8,6 +8,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 #[derive(Debug, Default)]
 pub(super) struct Notices {
     stale: AtomicBool,
+    stale_applications: AtomicBool,
     as_of: AtomicBool,
 }
 
@@ -18,6 +19,13 @@ impl Notices {
             && !self.stale.swap(true, Ordering::Relaxed)
         {
             to_stderr(&format!("The server can't reach its database. This answer is {seconds} seconds old."));
+        }
+        if let Some(names) = &metadata.stale_applications
+            && !self.stale_applications.swap(true, Ordering::Relaxed)
+        {
+            to_stderr(&format!(
+                "These applications have stale data, so answers about them may be outdated: {names}."
+            ));
         }
         if let (Some(version), Some(time)) = (metadata.policy_version, &metadata.as_of_time)
             && !self.as_of.swap(true, Ordering::Relaxed)

@@ -4,8 +4,8 @@
 //! change its rule; `name_taken` for a container that is not this customer; those of the ordinary commands.
 
 use super::{
-    CustomerGoal, FOLLOWING_CHANGES_MAX, ItemResult, ObjectGoal, ObjectName, objects::role_on,
-    staged::StagedChanges,
+    CustomerGoal, FOLLOWING_CHANGES_MAX, ItemResult, ObjectGoal, ObjectName, absence::ABSENT,
+    objects::role_on, staged::StagedChanges,
 };
 use crate::{
     AddMember, Code, CreateGroup, CreateObject, DeclareHome, Refusal, SetCeiling,
@@ -13,7 +13,9 @@ use crate::{
     core_catalog::parse_constant,
     homes::removal_steps,
 };
-use charter_events::{DisplayName, GroupId, HomeRuleSet, ObjectId, RoleId, Scope, SlugInHome, Timestamp};
+use charter_events::{
+    DisplayName, GroupId, HomeRuleSet, IntegrationRow, ObjectId, RoleId, Scope, SlugInHome, Timestamp,
+};
 use charter_policy::{CUSTOMER_CEILING, CUSTOMER_MEMBERS, Caller, ObjectView};
 
 impl StagedChanges<'_, '_> {
@@ -43,6 +45,9 @@ impl StagedChanges<'_, '_> {
         }
         if self.set_rule(home, goal.keeps_administrator)? {
             changed.push("keep_administrator");
+        }
+        if self.note_return(IntegrationRow::Customer(home))? {
+            changed.push(ABSENT);
         }
         Ok(ItemResult::updated(Some(home.as_uuid()), changed))
     }

@@ -199,6 +199,16 @@ pub struct UserRemoval {
     pub offboard: bool,
 }
 
+/// The kinds of access that an application's tables don't state. A user or customer whose row vanishes loses those
+/// until an operator confirms the row's return. The other kinds follow the tables.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct Withholding {
+    pub grants: bool,
+    pub members: bool,
+    /// The types of object whose owners the tables state.
+    pub stated_owners: Vec<ObjectType>,
+}
+
 /// One thing that should hold.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Goal {
@@ -245,6 +255,11 @@ pub enum Goal {
     },
     /// The user is deleted, or awaits that.
     NoUser(UserRemoval),
+    /// The application's tables lack a user or customer, who is shut out at once. The removal follows after 30 days.
+    Absent {
+        removal: Box<Self>,
+        withholding: Withholding,
+    },
 }
 
 impl Goal {

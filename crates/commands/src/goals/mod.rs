@@ -7,8 +7,10 @@
 //! [`CHANGES_MAX`] items, and for items with so many grants to check, members to change or objects to hand over that
 //! they would delay other requests.
 
+mod absence;
 mod ceilings;
 pub mod comparison;
+mod confirmation;
 mod customer_members;
 mod customers;
 mod goal;
@@ -24,13 +26,15 @@ mod returning_members;
 mod roles;
 mod staged;
 mod users;
+mod withholding;
 
 pub use crate::item_result::{ItemOutcome, ItemResult, LeftBehind};
 pub use comparison::RepairDifferences;
+pub use confirmation::ConfirmRows;
 pub use goal::{
     AccessGoal, CeilingGoal, ContentName, CustomerGoal, CustomerMember, FirstAdministrator, Goal, GrantGoal,
     Leaver, Membership, ObjectGoal, ObjectName, OwnedObjects, RoleGoal, RoleName, SubjectName, UserGoal,
-    UserRemoval,
+    UserRemoval, Withholding,
 };
 pub use guarded::ApplyGuardedChanges;
 
@@ -103,5 +107,9 @@ fn reach(staged: &mut StagedChanges<'_, '_>, goal: &Goal) -> Result<ItemResult, 
         Goal::NoRole(role) => staged.remove_role(role),
         Goal::User { names, active } => staged.ensure_user(names, *active),
         Goal::NoUser(removal) => staged.remove_user(removal),
+        Goal::Absent { removal, withholding } => match absence::stage_of(staged.names(), removal) {
+            absence::Stage::Kept(row) => staged.shut_out(row, withholding),
+            absence::Stage::Removal(removal) => reach(staged, &removal),
+        },
     }
 }

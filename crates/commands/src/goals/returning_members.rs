@@ -50,10 +50,10 @@ impl Command {
 }
 
 /// A repair decides each difference as a request of its own. An administrator's undo of a removal restores the member
-/// as they were, which is the purpose of an undo.
+/// as they were, which is the purpose of an undo, and so does the confirmation of a returned row.
 fn clears_access(policy: &Policy, command: &Command, ctx: &Context<'_>) -> bool {
     let is_exempt = match command {
-        Command::RepairDifferences(_) => true,
+        Command::RepairDifferences(_) | Command::ConfirmRows(_) => true,
         Command::Undo(_) => policy.holds_any_content(ctx.caller, ctx.now),
         _ => ctx.is_subcommand,
     };

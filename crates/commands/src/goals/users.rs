@@ -1,10 +1,12 @@
 //! Brings a user to their goal.
 
 use super::{
+    absence::ABSENT,
     goal::{OwnedObjects, UserGoal, UserRemoval},
     leavers::is_private_creator_role,
     offboarding::Left,
     staged::StagedChanges,
+    withholding::is_account_withheld,
 };
 use crate::{
     CancelDeletion, DeleteObject, EditUser, ReactivateUser, ScheduleDeletion, SuspendUser, TransferObject,
@@ -14,7 +16,8 @@ use crate::{
     users::{find_existing_user, has_released_names, invalid_state, with_released_names},
 };
 use charter_events::{
-    CorePermission, GrantId, ObjectId, ProfileField, Scope, Sealed, Subject, UserDeletionCancelled, UserId,
+    CorePermission, GrantId, IntegrationRow, ObjectId, ProfileField, Scope, Sealed, Subject,
+    UserDeletionCancelled, UserId,
 };
 use charter_policy::{Caller, Policy, UserStatus};
 use std::cmp::Reverse;
@@ -34,7 +37,13 @@ impl StagedChanges<'_, '_> {
             UserGoal::Existing { user, compared, edit } => {
                 self.require_as_compared(*user, compared, active)?;
                 let mut changed = self.edit_names(edit.as_ref())?;
-                let stays = active.is_some() && stays_inactive(self.policy(), self.ctx.caller, *user);
+                let row = IntegrationRow::User(*user);
+                if self.note_return(row)? {
+                    changed.push(ABSENT);
+                }
+                let stays = active.is_some()
+                    && (stays_inactive(self.policy(), self.ctx.caller, *user)
+                        || is_account_withheld(self.policy(), row));
                 if !stays && self.set_active(*user, active)? {
                     changed.push("active");
                 }

@@ -4,11 +4,13 @@ mod change;
 mod create;
 mod remove;
 mod revision;
+mod start_sync;
 
 pub use change::ChangeIntegration;
 pub use create::CreateIntegration;
 pub use remove::RemoveIntegration;
 pub use revision::StateRevision;
+pub use start_sync::StartSync;
 
 use crate::{Code, Context, Guard, Refusal, delegation::require_administrator, groups::built_in::first_use};
 use charter_events::{Event, GroupId, IntegrationCounts, Namespace};
@@ -18,6 +20,8 @@ use charter_policy::{Integration, Policy, RequiredDuration};
 pub const INTEGRATIONS_MAX: usize = 1_000;
 /// The largest number of groups whose members one integration acts for.
 pub const ACTS_FOR_GROUPS_MAX: usize = 100;
+/// The maximum ages that an integration can have. Reports and their way to each server need the shortest age.
+const MAX_AGE_SECONDS: std::ops::RangeInclusive<u32> = 5..=86_400;
 /// What an integration may create, unless the administrator says otherwise.
 pub const DEFAULT_QUOTA: IntegrationCounts = IntegrationCounts {
     users: 1_000_000,

@@ -121,7 +121,13 @@ fn require_respected_by_feature(policy: &Policy, event: FeatureEvent<'_>) -> Res
             | IntegrationEvent::Acted(_)
             | IntegrationEvent::Checked(_)
             | IntegrationEvent::RemovalStarted(_)
-            | IntegrationEvent::Removed(_),
+            | IntegrationEvent::Removed(_)
+            | IntegrationEvent::SyncStarted(_)
+            | IntegrationEvent::MaxAgeChanged(_)
+            | IntegrationEvent::RowVanished(_)
+            | IntegrationEvent::AccessWithheld(_)
+            | IntegrationEvent::RowReturned(_)
+            | IntegrationEvent::RowConfirmed(_),
         )
         | FeatureEvent::AccessRequest(
             AccessRequestEvent::Opened(_)

@@ -36,7 +36,7 @@ fn integration_states_goals_in_its_own_names_also_at_its_quota() {
     assert!(w.can("alice", READ, doc) && w.can("bob", EDIT, doc) && !w.can("a", READ, doc));
 
     let quota = Some(w.policy.integration("docs").unwrap().usage);
-    w.ok("root", ChangeIntegration { name: parsed("docs"), acts_for: None, quota });
+    w.ok("root", ChangeIntegration { name: parsed("docs"), max_age_seconds: None, acts_for: None, quota });
     let again = w.ok("docs", mirror());
     assert_eq!(outcomes(&again), [Unchanged; 5]);
     assert_eq!(again.events, []);
@@ -100,6 +100,14 @@ fn integration_takes_back_a_grant_of_a_group_that_it_no_longer_has() {
     let (mut w, _) = Docs::new();
     let to_staff = reads(SubjectName::Group("staff".to_owned()), "doc:plan");
     w.ok("docs", changes([Goal::Grant(to_staff.clone())]));
-    w.ok("root", ChangeIntegration { name: parsed("docs"), acts_for: Some(Vec::new()), quota: None });
+    w.ok(
+        "root",
+        ChangeIntegration {
+            name: parsed("docs"),
+            max_age_seconds: None,
+            acts_for: Some(Vec::new()),
+            quota: None,
+        },
+    );
     assert_eq!(outcomes(&w.ok("docs", changes([Goal::NoGrant(to_staff)]))), [Removed]);
 }

@@ -63,12 +63,12 @@ cases! {
         let (mut w, docs) = Docs::new();
         let share = to(GroupId::ALL_PEOPLE, issue("", &[READ], Scope::Object(docs.doc)));
         w.refused("docs", share.clone(), Code::NotFound);
-        w.ok("root", ChangeIntegration { name: parsed("docs"), acts_for: Some(vec![GroupId::ALL_PEOPLE]), quota: None });
+        w.ok("root", ChangeIntegration { name: parsed("docs"), max_age_seconds: None, acts_for: Some(vec![GroupId::ALL_PEOPLE]), quota: None });
         w.ok("docs", docs.make_editor("c"));
         w.accepts("c", share.clone());
         w.accepts("docs", share.clone());
         assert!(w.decide(&through_docs("c"), share.clone()).is_ok());
-        w.ok("root", ChangeIntegration { name: parsed("docs"), acts_for: Some(Vec::new()), quota: None });
+        w.ok("root", ChangeIntegration { name: parsed("docs"), max_age_seconds: None, acts_for: Some(Vec::new()), quota: None });
         w.refused("c", share, Code::NotHeld);
     }
 

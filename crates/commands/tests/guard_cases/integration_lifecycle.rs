@@ -15,7 +15,7 @@ cases! {
         let (mut w, _) = Docs::new();
         w.given(|h| h.grant("t", to_user("a").role("administrator").until(SOON)));
         w.given(|h| allow(h, "c", &["core.user.edit", "core.user.suspend"]));
-        let change = ChangeIntegration { name: parsed("docs"), acts_for: Some(Vec::new()), quota: None };
+        let change = ChangeIntegration { name: parsed("docs"), max_age_seconds: None, acts_for: Some(Vec::new()), quota: None };
         let commands: [Command; 6] = [
             RevokeToken { token: ids::token("docs") }.into(),
             new_integration("wikis", "wikis").into(),

@@ -180,7 +180,7 @@ cases! {
         let (mut w, docs) = Docs::new();
         let usage = w.policy.integration("docs").unwrap().usage;
         assert_eq!(usage, IntegrationCounts { users: 2, groups: 1, roles: 1, objects: 1, grants: 2 });
-        w.ok("root", ChangeIntegration { name: parsed("docs"), acts_for: None, quota: Some(usage) });
+        w.ok("root", ChangeIntegration { name: parsed("docs"), max_age_seconds: None, acts_for: None, quota: Some(usage) });
         w.refused("docs", register("eve"), Code::QuotaExceeded);
         w.refused("docs", docs.make_editor("bob"), Code::QuotaExceeded);
         w.refused_as(&through_docs("alice"), new_object("doc", "more", docs.folder), Code::QuotaExceeded);

@@ -27,6 +27,9 @@ error_codes! {
     UNAVAILABLE 503 "unavailable";
     /// The server does not have the version of `Policy-Version-Min` yet.
     VERSION_NOT_REACHED 503 "version_not_reached";
+    /// Charter may lack a change in the application's tables for longer than the
+    /// [maximum age](sync.md#stale-data).
+    SYNC_STALE 503 "sync_stale";
     /// An older server could not read the events of this change.
     UPGRADE_IN_PROGRESS 503 "upgrade_in_progress";
 }

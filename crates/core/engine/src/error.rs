@@ -32,6 +32,9 @@ pub enum CommandError {
         /// Which server does not know which event type, for users.
         reason: String,
     },
+    /// The caller's access may rest on outdated rows of an application. Nothing was appended.
+    #[error("{0}")]
+    SyncStale(Box<charter_policy::StaleData>),
     /// The caller has changed their own account, or eligibilities, too often (429).
     #[error("you have changed your own account or eligibilities too often: try again later")]
     TooManyOwnChanges {
@@ -63,6 +66,7 @@ impl CommandError {
             Self::SecretShownOnce => codes::SECRET_SHOWN_ONCE,
             Self::Unavailable { .. } => codes::UNAVAILABLE,
             Self::UpgradeInProgress { .. } => codes::UPGRADE_IN_PROGRESS,
+            Self::SyncStale(_) => codes::SYNC_STALE,
             Self::TooManyOwnChanges { .. } => codes::TOO_MANY_OWN_CHANGES,
             Self::QueueFull => codes::QUEUE_FULL,
             Self::PreviewsBusy => codes::OVERLOADED,

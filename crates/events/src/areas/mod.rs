@@ -41,7 +41,7 @@ pub use catalog::{AliasDefinition, ObjectTypeDefinition, PermissionDefinition};
 pub use escalation::{Eligibility, EscalationRequest, EscalationRules};
 pub use factor::FactorKind;
 pub use grant::EndedBy;
-pub use integration::{IntegrationCounts, IntegrationResource};
+pub use integration::{Grantee, IntegrationCounts, IntegrationResource, IntegrationRow, WithheldAccess};
 pub use module::{ModuleHost, ModuleRelease};
 pub use operations::KeyPurpose;
 pub use role::SeededRole;
@@ -192,6 +192,12 @@ areas! {
             Checked = "integration.checked" v 1 IntegrationChecked;
             RemovalStarted = "integration.removal_started" v 1 IntegrationRemovalStarted;
             Removed = "integration.removed" v 1 IntegrationRemoved;
+            SyncStarted = "integration.sync_started" v 1 IntegrationSyncStarted;
+            MaxAgeChanged = "integration.max_age_changed" v 1 IntegrationMaxAgeChanged;
+            RowVanished = "integration.row_vanished" v 1 IntegrationRowVanished;
+            AccessWithheld = "integration.access_withheld" v 1 IntegrationAccessWithheld;
+            RowReturned = "integration.row_returned" v 1 IntegrationRowReturned;
+            RowConfirmed = "integration.row_confirmed" v 1 IntegrationRowConfirmed;
         }
         AccessRequest(AccessRequestEvent) in access_request {
             Opened = "access_request.opened" v 1 AccessRequestOpened;

@@ -162,6 +162,7 @@ fn type_names_are_unique_and_have_area_and_past_tense() {
         "terms_set",
         "ceilings_listed",
         "token_kept",
+        "access_withheld",
         "undone",
         "withdrawn",
     ];

@@ -24,6 +24,8 @@ pub struct Metadata {
     pub etag: Option<String>,
     /// For how long the server has been without its database. It may not know the latest revocations.
     pub stale_seconds: Option<u64>,
+    /// The applications whose stale data the response may rest on, separated by commas.
+    pub stale_applications: Option<String>,
     /// The time that a historical response was evaluated for.
     pub as_of_time: Option<String>,
     /// The number of tokens and passwords that a change ended.
@@ -40,6 +42,7 @@ impl Metadata {
             etag: text(ETAG.as_str()).map(str::to_owned),
             // An age that can't be read must not make the response look current.
             stale_seconds: is_stale.then(|| number("policy-stale").unwrap_or(u64::MAX)),
+            stale_applications: text("sync-stale").map(str::to_owned),
             as_of_time: text("as-of-time").map(str::to_owned),
             credentials_ended: number("credentials-ended"),
         }

@@ -3,11 +3,12 @@
 
 use crate::{config::FollowerConfig, error::FollowerError, sse::Parser};
 use charter_events::{
-    EventJson, Hash, Head, LogId, Offset, StoredEvent, Timestamp, json::EVENT_JSON_BYTES_MAX,
+    EventJson, Hash, Head, LogId, Offset, StoredEvent, Timestamp, UserId, json::EVENT_JSON_BYTES_MAX,
 };
+use charter_policy::SyncProgress;
 use reqwest::{RequestBuilder, Response, StatusCode, Url, header};
 use serde::Deserialize;
-use std::time::Duration;
+use std::{collections::BTreeMap, time::Duration};
 
 /// The most events requested at once.
 pub(crate) const PAGE_EVENTS: usize = 500;
@@ -34,6 +35,17 @@ struct LogBody {
     head: Offset,
     head_hash: Hash,
     recorded_at: Timestamp,
+    #[serde(default)]
+    sync: BTreeMap<UserId, SyncProgress>,
+}
+
+/// What the server says with the head of its log.
+pub(crate) struct LogState {
+    pub(crate) head: Head,
+    /// For how long the server had been cut off from its store.
+    pub(crate) stale: Duration,
+    /// The last report of each synchronized application.
+    pub(crate) sync: BTreeMap<UserId, SyncProgress>,
 }
 
 #[derive(Deserialize, Default)]
@@ -61,18 +73,21 @@ impl Api {
         Ok(Self { http, server, timeout: config.request_timeout, silence_max: config.silence_max })
     }
 
-    /// Returns the head of the server's log, and for how long the server had been cut off from its store at that time.
-    pub(crate) async fn head(&self, wait: Duration) -> Result<(Head, Duration), FollowerError> {
+    pub(crate) async fn head(&self, wait: Duration) -> Result<LogState, FollowerError> {
         let request = self.get("/log").timeout(wait.min(self.timeout));
         let response = self.send(request, "application/json").await?;
         let stale = response.headers().get("policy-stale").and_then(|value| value.to_str().ok());
         // An unreadable value counts as stale.
         let stale = stale.map_or(0, |seconds| seconds.parse().unwrap_or(u64::from(u32::MAX)));
-        let bytes = self.read(response, RESPONSE_BYTES_MAX).await?;
+        let bytes = self.read(response, PAGE_BYTES_MAX).await?;
         let log: LogBody = serde_json::from_slice(&bytes)
             .map_err(|error| self.not_a_server(format!("its log can't be read: {error}")))?;
-        let LogBody { log_id, head: offset, head_hash: hash, recorded_at } = log;
-        Ok((Head { log_id, offset, hash, recorded_at }, Duration::from_secs(stale)))
+        let LogBody { log_id, head: offset, head_hash: hash, recorded_at, sync } = log;
+        Ok(LogState {
+            head: Head { log_id, offset, hash, recorded_at },
+            stale: Duration::from_secs(stale),
+            sync,
+        })
     }
 
     /// Returns the events after an offset, as many as fit on a page; none if there are no more yet.

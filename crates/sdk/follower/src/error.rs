@@ -135,6 +135,9 @@ pub enum StaleError {
     /// The follower has stopped permanently.
     #[error(transparent)]
     Stopped(#[from] StoppedError),
+    /// The server itself may lack a change in an application's tables.
+    #[error("{0}")]
+    Sync(Box<charter_policy::StaleData>),
 }
 
 fn seconds(duration: &Duration) -> String {

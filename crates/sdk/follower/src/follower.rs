@@ -13,6 +13,7 @@ use charter_events::{ObjectType, Offset, PermissionKey, Scope, StoredEvent, Time
 use charter_policy::{
     AccessControl, AccessError, AllowedObjects, Caller, ContainerFilter, Decision, DecisionInParent,
     EffectiveEntry, FilterError, FilterQuery, FilterReader, ListFilter, ObjectInParent, Page, Policy,
+    StaleData, Staleness,
 };
 use charter_store::chain;
 use std::{
@@ -53,7 +54,7 @@ impl Follower {
     /// the start, errors are reported in [`Follower::status`] instead, and all but a permanent stop are retried.
     pub async fn start(config: FollowerConfig) -> Result<Self, FollowerError> {
         let api = Api::new(&config)?;
-        let (head, _) = api.head(config.request_timeout).await?;
+        let head = api.head(config.request_timeout).await?.head;
         let snapshot = match &config.snapshot_dir {
             None => None,
             Some(folder) => snapshots::newest(folder, &api, head).await?,
@@ -96,9 +97,48 @@ impl Follower {
     ///
     /// # Errors
     /// [`StaleError`] if the server has not confirmed the state for longer than [`FollowerConfig::stale_max`], or if
-    /// the follower has stopped. Refuse the request then.
+    /// the follower has stopped. Refuse the request then. The policy can answer anything, so this also fails while any
+    /// data of a synchronized application is stale. The other methods fail only for a question about that data.
     pub fn fresh_policy(&self) -> Result<Arc<Policy>, StaleError> {
-        self.replica.fresh_state().map(|state| Arc::clone(&state.policy))
+        self.context_unless(|staleness, _| staleness.all().first()).map(|context| context.policy)
+    }
+
+    /// Returns what a question is evaluated with, unless `find` names stale data on which the question depends.
+    fn context_unless(
+        &self,
+        find: impl for<'s> FnOnce(&'s Staleness, &CheckContext) -> Option<&'s StaleData>,
+    ) -> Result<CheckContext, StaleError> {
+        // The reports are loaded first, so that the state has every event from before them.
+        let reports = self.replica.sync_reports.load();
+        let state = self.replica.fresh_state()?;
+        let context = CheckContext { now: evaluation_time(&state), policy: Arc::clone(&state.policy) };
+        match find(&context.policy.staleness(&reports, context.now), &context) {
+            Some(stale) => Err(StaleError::Sync(Box::new(stale.clone()))),
+            None => Ok(context),
+        }
+    }
+
+    fn context_of_checks(&self, user: Option<UserId>, scopes: &[Scope]) -> Result<CheckContext, StaleError> {
+        self.context_unless(|staleness, context| {
+            scopes.iter().find_map(|scope| staleness.of_check(&context.policy, user, *scope))
+        })
+    }
+
+    fn context_of_list(
+        &self,
+        user: Option<UserId>,
+        of: &str,
+        within: Scope,
+    ) -> Result<CheckContext, StaleError> {
+        self.context_unless(|staleness, context| {
+            staleness.of_list(&context.policy, user, of, within, context.now)
+        })
+    }
+
+    fn policy_for_filter(&self, query: &FilterQuery<'_>) -> Result<Arc<Policy>, FilterError> {
+        let within = query.within.map_or(Scope::Global, Scope::Object);
+        let context = self.context_of_list(Some(query.user), query.object_type, within);
+        context.map(|it| it.policy).map_err(|error| FilterError::Unavailable(error.to_string()))
     }
 
     /// Returns the current policy, however old it is. Use it for display; use [`Follower::fresh_policy`] for decisions.
@@ -137,7 +177,7 @@ impl Follower {
         scope: Scope,
         now: Timestamp,
     ) -> Result<Decision, StaleError> {
-        self.fresh_policy().map(|policy| policy.check(user, permission, scope, now))
+        self.context_of_checks(Some(user), &[scope]).map(|it| it.policy.check(user, permission, scope, now))
     }
 
     /// Checks a permission on an object that need not be registered, as [`Policy::check_with_parent`] does.
@@ -151,7 +191,11 @@ impl Follower {
         object: &ObjectInParent,
         now: Timestamp,
     ) -> Result<DecisionInParent, StaleError> {
-        self.fresh_policy().map(|policy| policy.check_with_parent(user, permission, object, now))
+        let context = self.context_unless(|staleness, CheckContext { policy, .. }| {
+            let mut places = policy.registered_as(object).into_iter().chain([object.parent]);
+            places.find_map(|place| staleness.of_check(policy, Some(user), Scope::Object(place)))
+        })?;
+        Ok(context.policy.check_with_parent(user, permission, object, now))
     }
 
     /// Returns the condition that selects the objects on which a user has a permission, for your own database. It has
@@ -160,7 +204,7 @@ impl Follower {
     /// # Errors
     /// [`FilterError`], also if the policy is too old: show no rows then.
     pub fn filter(&self, query: &FilterQuery<'_>, now: Timestamp) -> Result<ListFilter<String>, FilterError> {
-        let policy = self.fresh_policy().map_err(|error| FilterError::Unavailable(error.to_string()))?;
+        let policy = self.policy_for_filter(query)?;
         let filter = policy.list_filter(query, FilterReader::Unrestricted, now)?;
         Ok(policy.with_external_ids(filter))
     }
@@ -176,7 +220,7 @@ impl Follower {
         parent_types: Option<&[ObjectType]>,
         now: Timestamp,
     ) -> Result<ContainerFilter<String>, FilterError> {
-        let policy = self.fresh_policy().map_err(|error| FilterError::Unavailable(error.to_string()))?;
+        let policy = self.policy_for_filter(query)?;
         let filter = policy.container_filter(query, parent_types, FilterReader::Unrestricted, now)?;
         Ok(filter.map_ids(|id| policy.key_or_id(&Caller::System, id)))
     }
@@ -185,12 +229,6 @@ impl Follower {
     /// back does not revive an expired grant.
     pub fn now(&self) -> Timestamp {
         evaluation_time(&self.replica.state())
-    }
-
-    fn check_context(&self) -> Result<CheckContext, AccessError> {
-        let state =
-            self.replica.fresh_state().map_err(|error| AccessError::Unavailable(error.to_string()))?;
-        Ok(CheckContext { now: evaluation_time(&state), policy: Arc::clone(&state.policy) })
     }
 
     /// Returns the follower's status.
@@ -227,6 +265,10 @@ fn evaluation_time(state: &State) -> Timestamp {
     clock.unwrap_or(Timestamp::MAX).max(state.head.recorded_at)
 }
 
+fn unavailable(error: StaleError) -> AccessError {
+    AccessError::Unavailable(error.to_string())
+}
+
 /// A policy that is recent enough for decisions, and the time of the evaluation.
 struct CheckContext {
     policy: Arc<Policy>,
@@ -242,7 +284,8 @@ impl AccessControl for Follower {
         permission: &PermissionKey,
         scope: Scope,
     ) -> Result<Decision, AccessError> {
-        let CheckContext { policy, now } = self.check_context()?;
+        let CheckContext { policy, now } =
+            self.context_of_checks(actor.user(), &[scope]).map_err(unavailable)?;
         policy.at(now).is_allowed(actor, permission, scope)
     }
 
@@ -252,12 +295,14 @@ impl AccessControl for Follower {
         permission: &PermissionKey,
         scopes: &[Scope],
     ) -> Result<Vec<Decision>, AccessError> {
-        let CheckContext { policy, now } = self.check_context()?;
+        let CheckContext { policy, now } =
+            self.context_of_checks(actor.user(), scopes).map_err(unavailable)?;
         policy.at(now).is_allowed_batch(actor, permission, scopes)
     }
 
     fn effective(&self, actor: &Caller, scope: Scope) -> Result<Vec<EffectiveEntry>, AccessError> {
-        let CheckContext { policy, now } = self.check_context()?;
+        let CheckContext { policy, now } =
+            self.context_of_checks(actor.user(), &[scope]).map_err(unavailable)?;
         policy.at(now).effective(actor, scope)
     }
 
@@ -268,12 +313,14 @@ impl AccessControl for Follower {
         of: &str,
         page: Page,
     ) -> Result<AllowedObjects, AccessError> {
-        let CheckContext { policy, now } = self.check_context()?;
+        let CheckContext { policy, now } =
+            self.context_of_list(actor.user(), of, Scope::Global).map_err(unavailable)?;
         policy.at(now).allowed_objects(actor, permission, of, page)
     }
 
     fn require(&self, actor: &Caller, permission: &PermissionKey, scope: Scope) -> Result<(), AccessError> {
-        let CheckContext { policy, now } = self.check_context()?;
+        let CheckContext { policy, now } =
+            self.context_of_checks(actor.user(), &[scope]).map_err(unavailable)?;
         policy.at(now).require(actor, permission, scope)
     }
 }

@@ -2,11 +2,17 @@
 //! events and logs that were reset. Must not know how events arrive.
 
 use crate::{
+    api::LogState,
     error::{FollowerError, StoppedError},
     replica::Replica,
 };
-use charter_events::{Head, Offset};
-use std::time::{Duration, Instant};
+use charter_events::{Head, Offset, UserId};
+use charter_policy::SyncProgress;
+use std::{
+    collections::BTreeMap,
+    sync::Arc,
+    time::{Duration, Instant},
+};
 use tokio::time::{Instant as TokioInstant, MissedTickBehavior, interval, interval_at, sleep, timeout};
 
 /// The timeout of a request for the head while other work continues.
@@ -29,6 +35,7 @@ pub(crate) struct ServerHead {
     stale: Duration,
     /// Whether it was behind the local state at that time.
     is_behind: bool,
+    sync: Arc<BTreeMap<UserId, SyncProgress>>,
 }
 
 impl Replica {
@@ -36,7 +43,7 @@ impl Replica {
     pub(crate) async fn fetch_head(&self, wait: Duration) -> Result<ServerHead, FollowerError> {
         let before = self.fold_head();
         let requested_at = Instant::now();
-        let (head, stale) = self.api.head(wait).await?;
+        let LogState { head, stale, sync } = self.api.head(wait).await?;
         if head.log_id != before.log_id {
             return Err(self
                 .stop(StoppedError::OtherLog { known: before.log_id, found: head.log_id })
@@ -49,7 +56,13 @@ impl Replica {
         let mut tracker = self.tracker();
         tracker.last_contact = Instant::now();
         tracker.server_version = tracker.server_version.max(head.offset);
-        Ok(ServerHead { head, requested_at, stale, is_behind: head.offset < before.offset })
+        Ok(ServerHead {
+            head,
+            requested_at,
+            stale,
+            is_behind: head.offset < before.offset,
+            sync: Arc::new(sync),
+        })
     }
 
     /// Requests the server's head, reads missing events, and confirms the state.
@@ -76,7 +89,7 @@ impl Replica {
 
     /// Confirms the local state if it equals the server's.
     fn confirm(&self, server_head: &ServerHead) {
-        let ServerHead { head, requested_at, stale, is_behind } = *server_head;
+        let ServerHead { head, requested_at, stale, is_behind, .. } = *server_head;
         let (known, at) = {
             let fold = self.fold();
             (fold.recent_hash(head.offset), fold.head().offset)
@@ -91,6 +104,8 @@ impl Replica {
                 format!("the server's log has events up to {}, but they have not arrived", head.offset);
             return self.set_check_error(Some(what));
         }
+        // A report holds only together with the events before it.
+        self.sync_reports.store(Arc::clone(&server_head.sync));
         self.freshness.confirm(requested_at, stale);
         self.set_check_error(None);
     }

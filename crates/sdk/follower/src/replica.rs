@@ -10,9 +10,10 @@ use crate::{
     status::{Source, Status, StatusTracker},
 };
 use arc_swap::ArcSwap;
-use charter_events::{Head, Offset, StoredEvent};
-use charter_policy::Policy;
+use charter_events::{Head, Offset, StoredEvent, UserId};
+use charter_policy::{Policy, SyncProgress};
 use std::{
+    collections::BTreeMap,
     sync::{Arc, Mutex, MutexGuard, PoisonError},
     time::Instant,
 };
@@ -33,6 +34,8 @@ pub(crate) struct Replica {
     pub(crate) api: Api,
     pub(crate) config: FollowerConfig,
     pub(crate) freshness: Freshness,
+    /// The last report of each synchronized application.
+    pub(crate) sync_reports: ArcSwap<BTreeMap<UserId, SyncProgress>>,
     state: ArcSwap<State>,
     fold: Mutex<Fold>,
     tracker: Mutex<StatusTracker>,
@@ -53,6 +56,7 @@ impl Replica {
             api,
             freshness: Freshness::new(config.stale_max),
             config,
+            sync_reports: ArcSwap::default(),
             state: ArcSwap::from_pointee(State { policy: Arc::new(policy), head }),
             fold: Mutex::new(fold),
             tracker: Mutex::new(StatusTracker::new(head.offset)),

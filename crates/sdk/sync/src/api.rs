@@ -1,4 +1,4 @@
-//! The requests of the server's comparison.
+//! The requests to the server: its comparison, and the reports on the database.
 
 use crate::{
     error::Error,
@@ -6,33 +6,36 @@ use crate::{
     item::Item,
     report::Outcome,
 };
-use charter_client::{Client, Method, Request, header::HeaderName};
+use charter_client::{
+    Client, Method, Request,
+    header::HeaderName,
+    types::{SyncHead, SyncReport, SyncState},
+};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use std::{
-    sync::{
-        Mutex, PoisonError,
-        atomic::{AtomicBool, Ordering},
-    },
-    time::{Duration, Instant},
+    sync::atomic::{AtomicU64, Ordering},
+    time::Duration,
 };
+use uuid::Uuid;
 
 const POLICY_VERSION_MIN: HeaderName = HeaderName::from_static("policy-version-min");
-/// After this time, servers that lack a version which was seen earlier are taken for a restored installation.
-const RESTORED_AFTER: Duration = Duration::from_secs(30);
+/// A report that hangs would keep the next report from being sent.
+const REPORT_TIMEOUT: Duration = Duration::from_secs(10);
 
 pub(crate) struct Api {
     client: Client,
-    seen: Mutex<Seen>,
-    was_restored: AtomicBool,
+    /// No comparison is answered from before the newest version that was seen. A server that lacks an earlier repair
+    /// would not report that repair as surplus.
+    seen_version: AtomicU64,
 }
 
-/// No request is answered from before the newest version that was seen. A server that lacks an earlier repair would not
-/// report that repair as surplus.
-#[derive(Default)]
-struct Seen {
-    version: u64,
-    unreached_since: Option<Instant>,
+/// The access that the tables don't state. An absent user or customer loses it until their return is confirmed.
+#[derive(Serialize)]
+pub(crate) struct Withhold {
+    pub(crate) grants: bool,
+    pub(crate) members: bool,
+    pub(crate) stated_owners: Vec<String>,
 }
 
 /// The request that begins a statement.
@@ -42,6 +45,7 @@ pub(crate) struct Beginning<'a> {
     pub(crate) types: Vec<&'a str>,
     pub(crate) kinds: Vec<&'static str>,
     pub(crate) split_by: Option<&'a str>,
+    pub(crate) withhold: Option<Withhold>,
     pub(crate) dry_run: bool,
     pub(crate) allow_empty: bool,
 }
@@ -97,7 +101,7 @@ pub(crate) struct Statement<'a> {
 
 impl Api {
     pub(crate) fn new(client: Client) -> Self {
-        Self { client, seen: Mutex::default(), was_restored: AtomicBool::new(false) }
+        Self { client, seen_version: AtomicU64::new(0) }
     }
 
     pub(crate) async fn begin(&self, beginning: &Beginning<'_>) -> Result<Statement<'_>, Error> {
@@ -108,40 +112,56 @@ impl Api {
     }
 
     /// Returns the id of the application's service account, which no other application or installation has.
-    pub(crate) async fn service_id(&self) -> Result<String, Error> {
+    pub(crate) async fn service_id(&self) -> Result<Uuid, Error> {
         let me = self.client.send::<Value>(Request::new(Method::GET, "/user/me")).await?.body;
-        me.pointer("/user/id").and_then(Value::as_str).map(str::to_owned).ok_or(Error::Response("user"))
+        me.pointer("/user/id")
+            .and_then(Value::as_str)
+            .and_then(|id| id.parse().ok())
+            .ok_or(Error::Response("user"))
     }
 
-    pub(crate) fn note_restore(&self) {
-        self.was_restored.store(true, Ordering::Relaxed);
+    pub(crate) async fn state(&self) -> Result<SyncState, Error> {
+        Ok(self.client.get("/sync", &[]).await?)
     }
 
-    /// Returns once that Charter has lost changes, after which everything must be compared.
-    pub(crate) fn take_restore(&self) -> bool {
-        self.was_restored.swap(false, Ordering::Relaxed)
+    pub(crate) async fn report(&self, report: &SyncReport) -> Result<SyncState, Error> {
+        let request = Request::question("/sync/reports").timeout(REPORT_TIMEOUT).json(report)?;
+        match self.client.send::<SyncState>(request).await {
+            Ok(response) => {
+                health::note(Sign::ServerAnswers);
+                Ok(response.body)
+            }
+            // Another database has a higher counter.
+            Err(error) if error.code() == Some("stale") => Err(Error::OtherDatabase),
+            Err(error) => Err(error.into()),
+        }
+    }
+
+    /// Waits until every ready server has all that the comparisons so far have seen and done.
+    pub(crate) async fn wait_for_all_servers(&self) -> Result<SyncHead, Error> {
+        let request = self.at_seen_version(Request::new(Method::GET, "/sync/head")).timeout(REPORT_TIMEOUT);
+        Ok(self.client.send(request).await?.body)
+    }
+
+    pub(crate) fn seen_version(&self) -> u64 {
+        self.seen_version.load(Ordering::SeqCst)
+    }
+
+    /// A restored installation may never reach the version that was seen before.
+    pub(crate) fn forget_versions(&self) {
+        self.seen_version.store(0, Ordering::SeqCst);
+    }
+
+    fn at_seen_version(&self, request: Request) -> Request {
+        request.header(POLICY_VERSION_MIN, self.seen_version().to_string())
     }
 
     async fn send(&self, body: &(impl Serialize + Sync)) -> Result<Reply, charter_client::Error> {
-        let version = self.seen.lock().unwrap_or_else(PoisonError::into_inner).version;
-        let request =
-            Request::question("/comparisons").header(POLICY_VERSION_MIN, version.to_string()).json(body)?;
-        let result = self.client.send::<Reply>(request).await.map(|response| response.body);
-        let mut seen = self.seen.lock().unwrap_or_else(PoisonError::into_inner);
-        match &result {
-            Ok(reply) => {
-                health::note(Sign::ServerAnswers);
-                *seen = Seen { version: seen.version.max(reply.policy_version), unreached_since: None };
-            }
-            Err(error) if error.code() == Some("version_not_reached") => {
-                if seen.unreached_since.get_or_insert_with(Instant::now).elapsed() > RESTORED_AFTER {
-                    *seen = Seen::default();
-                    self.note_restore();
-                }
-            }
-            Err(_) => {}
-        }
-        result
+        let request = self.at_seen_version(Request::question("/comparisons")).json(body)?;
+        let reply = self.client.send::<Reply>(request).await?.body;
+        health::note(Sign::ServerAnswers);
+        self.seen_version.fetch_max(reply.policy_version, Ordering::SeqCst);
+        Ok(reply)
     }
 }
 

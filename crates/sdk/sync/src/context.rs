@@ -1,15 +1,17 @@
 //! What all comparisons of one run share.
 
 use crate::{
-    api::{Api, Beginning},
-    database::{Address, Connection, Lock, Patience},
+    api::{Api, Beginning, Withhold},
+    database::{Address, Connection, CounterRow, Lock, Patience},
     error::Error,
     file::{CheckedFile, Queries},
+    item::Source,
     suspended::Suspended,
-    tables::{LockedQueries, Reader},
+    tables::{Reader, Reading},
 };
 use charter_client::Client;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use uuid::Uuid;
 
 /// What a run works with.
 #[derive(Clone)]
@@ -25,8 +27,8 @@ impl Settings {
         Self { queries: file.queries, database: file.database, api: Arc::new(Api::new(client)) }
     }
 
-    pub(crate) async fn connect_lock(&self) -> Result<Lock, Error> {
-        Lock::connect(&self.database, &self.queries.marks, &self.api.service_id().await?).await
+    pub(crate) async fn connect_lock(&self, application: Uuid) -> Result<Lock, Error> {
+        Lock::connect(&self.database, &self.queries.marks, application).await
     }
 
     /// Has the server check the file's types. Returns the application's folder, as `folder:<id>`.
@@ -34,6 +36,7 @@ impl Settings {
         let beginning = Beginning {
             types: self.queries.object_types().collect(),
             split_by: self.queries.container_type.as_deref(),
+            withhold: Some(Withhold { grants: true, members: true, stated_owners: Vec::new() }),
             dry_run: true,
             ..Beginning::default()
         };
@@ -42,7 +45,7 @@ impl Settings {
             Err(Error::Charter(charter_client::Error::Refused(refusal))) => {
                 let detail = refusal.detail().unwrap_or_default();
                 Err(match (refusal.code(), refusal.problem.get("field").and_then(|it| it.as_str())) {
-                    (Some("unknown_member"), _) => Error::Response("split_by"),
+                    (Some("unknown_member"), _) => Error::OlderServer,
                     (_, Some("split_by")) => Error::File(format!("`container_type` is refused: {detail}")),
                     (_, Some(field)) if field.starts_with("types") => {
                         Error::File(format!("a type in `objects` is refused: {detail}"))
@@ -62,7 +65,7 @@ pub(crate) struct Context {
     /// A preview has no lock, and repairs nothing.
     pub(crate) lock: Option<Arc<Lock>>,
     patience: Patience,
-    locked_queries: LockedQueries,
+    reading: Arc<Reading>,
     suspended: Mutex<Suspended>,
 }
 
@@ -70,15 +73,16 @@ impl Context {
     pub(crate) fn new(
         settings: Settings,
         folder: String,
+        application: Uuid,
         lock: Option<Arc<Lock>>,
         patience: Patience,
     ) -> Self {
         Self {
+            reading: Arc::new(Reading::new(CounterRow::new(&settings.queries.marks, application))),
             settings,
             folder,
             lock,
             patience,
-            locked_queries: LockedQueries::default(),
             suspended: Mutex::default(),
         }
     }
@@ -95,8 +99,22 @@ impl Context {
         &self.settings.api
     }
 
+    pub(crate) fn reading(&self) -> &Reading {
+        &self.reading
+    }
+
+    /// Returns the beginning of a comparison that deletes no user or customer at once.
+    pub(crate) fn beginning(&self) -> Beginning<'_> {
+        let withhold = Withhold {
+            grants: !self.file().has(&Source::Grants),
+            members: !self.file().has(&Source::Members),
+            stated_owners: self.reading.types_with_owners(),
+        };
+        Beginning { withhold: Some(withhold), ..Beginning::default() }
+    }
+
     pub(crate) async fn connect(&self) -> Result<Reader, Error> {
         let connection = Connection::open(&self.settings.database, self.patience).await?;
-        Ok(Reader::new(connection, &self.settings.queries, &self.folder, self.locked_queries.clone()))
+        Ok(Reader::new(connection, &self.settings.queries, &self.folder, Arc::clone(&self.reading)))
     }
 }

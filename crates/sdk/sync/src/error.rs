@@ -34,6 +34,12 @@ pub enum Error {
         "the query `{query}` returns no row, so nothing was removed: check that this is the right database"
     )]
     Empty { query: String },
+    #[error(
+        "this is not the database that Charter has last read, but another database, a copy or a restore: if it is the right one, run the command once with `--accept-database`"
+    )]
+    OtherDatabase,
+    #[error("the server is older than this command: upgrade the server first")]
+    OlderServer,
     #[error("another copy of `charter application sync` is working on this database")]
     Locked,
     #[error("the lock in the database is lost: {0}")]
@@ -78,10 +84,15 @@ impl Error {
         matches!(self, Self::Charter(error) if error.status() == Some(StatusCode::UNAUTHORIZED))
     }
 
+    /// Whether the copy has to give up its lock, and begin again.
+    pub(crate) fn ends_lead(&self) -> bool {
+        matches!(self, Self::LockLost(_) | Self::OtherDatabase) || self.is_of_token()
+    }
+
     /// Returns the side that has failed, as the metrics name it.
     pub(crate) const fn side(&self) -> &'static str {
         match self {
-            Self::Charter(_) | Self::Unconfirmed(_) | Self::Response(_) => "charter",
+            Self::Charter(_) | Self::Unconfirmed(_) | Self::Response(_) | Self::OlderServer => "charter",
             _ => "database",
         }
     }

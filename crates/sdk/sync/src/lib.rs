@@ -7,6 +7,7 @@ mod api;
 mod comments;
 mod compare;
 mod context;
+mod counter;
 mod database;
 mod error;
 mod file;
@@ -27,13 +28,14 @@ mod triggers;
 mod workers;
 
 pub use context::Settings;
+pub use counter::accept_database;
 pub use database::Address;
 pub use error::Error;
 pub use file::{CheckedFile, SyncFile};
 pub use follow::follow;
 pub use metrics::serve_metrics;
 pub use once::{preview, repair};
-pub use report::{Difference, Fault, Outcome, Report};
+pub use report::{Difference, Fault, Outcome, Report, unconfirmed_notice};
 pub use triggers::{install_triggers, trigger_statements};
 
 /// The variable with the address of the database. The address has no flag, because it can hold a password.

@@ -12,6 +12,8 @@ use crate::{
 const ROWS_AT_ONCE_MAX: usize = 1_000;
 /// The mark that asks for a comparison of everything.
 pub(crate) const EVERYTHING: &str = "*";
+/// A mark whose comparison has failed gets this beginning, so that the application stops waiting for it.
+const FAILED: &str = "!";
 
 /// A row of the table.
 #[derive(Debug)]
@@ -23,10 +25,17 @@ pub(crate) struct Mark {
 impl Mark {
     /// Returns `None` for a text that names no user and no container of the file.
     pub(crate) fn part(&self, queries: &Queries) -> Option<Part> {
-        let Some(text) = &self.changed else { return Some(Part::Rest) };
+        let Some(text) = self.changed.as_deref().filter(|text| *text != FAILED) else {
+            return Some(Part::Rest);
+        };
+        let text = text.strip_prefix(FAILED).unwrap_or(text);
         let user = text.strip_prefix("user:").filter(|_| queries.has(&Source::Users));
         let user = user.map(|id| Part::User(id.to_owned()));
         user.or_else(|| queries.container_id(text).map(|id| Part::Container(id.to_owned())))
+    }
+
+    pub(crate) fn has_failed(&self) -> bool {
+        self.changed.as_ref().is_some_and(|text| text.starts_with(FAILED))
     }
 }
 
@@ -59,19 +68,32 @@ impl Marks<'_> {
     }
 
     pub(crate) async fn delete(&self, ids: &[i64]) -> Result<(), Error> {
-        let table = &self.file.marks;
         for ids in ids.chunks(ROWS_AT_ONCE_MAX) {
             let mut connection = self.lock.connection().await;
-            let sql = if connection.dialect() == Dialect::MySql {
-                // For a list of ids, MySQL may scan the table, and then waits for each uncommitted mark.
-                let each: Vec<String> =
-                    ids.iter().map(|id| format!("DELETE FROM {table} WHERE id = {id};")).collect();
-                format!("START TRANSACTION; {} COMMIT", each.concat())
-            } else {
-                let list: Vec<String> = ids.iter().map(i64::to_string).collect();
-                format!("DELETE FROM {table} WHERE id IN ({})", list.join(", "))
+            let deletions = self.deletions(connection.dialect(), ids.iter().copied());
+            connection.transaction(&deletions).await.map_err(|failure| self.lost(&failure))?;
+        }
+        Ok(())
+    }
+
+    /// Says in each of these marks that the comparison of a part has failed. The command has no right to update marks,
+    /// so it replaces them.
+    pub(crate) async fn flag_as_failed(&self, marks: &[(i64, Part)]) -> Result<(), Error> {
+        for marks in marks.chunks(ROWS_AT_ONCE_MAX) {
+            let mut connection = self.lock.connection().await;
+            let dialect = connection.dialect();
+            let row = |(id, part): &(i64, Part)| {
+                format!(
+                    "({id}, {})",
+                    dialect.text(&format!("{FAILED}{}", self.text_of(part).unwrap_or_default()))
+                )
             };
-            connection.execute(&sql).await.map_err(|failure| self.lost(&failure))?;
+            let rows = marks.iter().map(row).collect::<Vec<_>>().join(", ");
+            let overriding = if dialect == Dialect::Postgres { "OVERRIDING SYSTEM VALUE " } else { "" };
+            let mut statements = self.deletions(dialect, marks.iter().map(|(id, _)| *id));
+            statements
+                .push(format!("INSERT INTO {} (id, changed) {overriding}VALUES {rows}", self.file.marks));
+            connection.transaction(&statements).await.map_err(|failure| self.lost(&failure))?;
         }
         Ok(())
     }
@@ -80,10 +102,9 @@ impl Marks<'_> {
         for parts in parts.chunks(ROWS_AT_ONCE_MAX) {
             let mut connection = self.lock.connection().await;
             let dialect = connection.dialect();
-            let row = |part: &&Part| match part {
-                Part::User(id) => format!("({})", dialect.text(&format!("user:{id}"))),
-                Part::Container(id) => format!("({})", dialect.text(&self.file.container_reference(id))),
-                Part::Rest => "(NULL)".to_owned(),
+            let row = |part: &&Part| match self.text_of(part) {
+                Some(text) => format!("({})", dialect.text(&text)),
+                None => "(NULL)".to_owned(),
             };
             let rows: Vec<String> = parts.iter().map(row).collect();
             connection
@@ -91,6 +112,24 @@ impl Marks<'_> {
                 .await?;
         }
         Ok(())
+    }
+
+    fn text_of(&self, part: &Part) -> Option<String> {
+        match part {
+            Part::User(id) => Some(format!("user:{id}")),
+            Part::Container(id) => Some(self.file.container_reference(id)),
+            Part::Rest => None,
+        }
+    }
+
+    fn deletions(&self, dialect: Dialect, ids: impl Iterator<Item = i64>) -> Vec<String> {
+        let table = &self.file.marks;
+        if dialect == Dialect::MySql {
+            // For a list of ids, MySQL may scan the table, and then waits for each uncommitted mark.
+            return ids.map(|id| format!("DELETE FROM {table} WHERE id = {id}")).collect();
+        }
+        let list: Vec<String> = ids.map(|id| id.to_string()).collect();
+        vec![format!("DELETE FROM {table} WHERE id IN ({})", list.join(", "))]
     }
 
     async fn read(&self, selection: &str) -> Result<Vec<Mark>, Error> {

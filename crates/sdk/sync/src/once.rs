@@ -3,6 +3,7 @@
 use crate::{
     compare::{self, Next},
     context::{Context, Settings},
+    counter,
     database::{Connection, Holder, Lock, Patience},
     error::Error,
     part::Job,
@@ -22,8 +23,14 @@ const PATIENCE: Patience =
 /// Lists the differences, and changes nothing. `progress` gets the number of finished jobs and of all jobs.
 pub async fn preview(settings: Settings, progress: impl FnMut(u64, u64)) -> Result<Report, Error> {
     let folder = settings.check_with_server().await?;
-    Connection::open(&settings.database, PATIENCE).await?.require_own_session(&settings.database).await?;
-    let mut report = pass(Context::new(settings, folder, None, PATIENCE), progress).await?;
+    let mut connection = Connection::open(&settings.database, PATIENCE).await?;
+    connection.require_own_session(&settings.database).await?;
+    let (application, state) = tokio::try_join!(settings.api.service_id(), settings.api.state())?;
+    let context = Context::new(settings, folder, application, None, PATIENCE);
+    let is_other_database =
+        counter::is_other_database(&mut connection, &context.reading().counter_row, &state).await?;
+    drop(connection);
+    let mut report = Report { is_other_database, ..pass(context, progress).await? };
     // Both containers of a moved object report the same differences.
     let mut seen = HashSet::new();
     report.differences.retain(|difference| seen.insert(difference.change.get().to_owned()));
@@ -36,15 +43,20 @@ pub async fn preview(settings: Settings, progress: impl FnMut(u64, u64)) -> Resu
 /// Repairs the differences. `progress` gets the number of finished jobs and of all jobs.
 pub async fn repair(settings: Settings, progress: impl FnMut(u64, u64)) -> Result<Report, Error> {
     let folder = settings.check_with_server().await?;
-    let lock = Arc::new(settings.connect_lock().await?);
+    let application = settings.api.service_id().await?;
+    let lock = Arc::new(settings.connect_lock(application).await?);
     if lock.try_take().await? != Holder::ThisCopy {
         return Err(Error::Locked);
     }
-    let context = Context::new(settings, folder, Some(Arc::clone(&lock)), PATIENCE);
-    tokio::select! {
-        result = pass(context, progress) => result,
-        error = keep(&lock) => Err(error),
-    }
+    let api = Arc::clone(&settings.api);
+    let context = Context::new(settings, folder, application, Some(Arc::clone(&lock)), PATIENCE);
+    counter::begin(&context, &lock).await?;
+    let report = tokio::select! {
+        result = pass(context, progress) => result?,
+        error = keep(&lock) => return Err(error),
+    };
+    api.wait_for_all_servers().await?;
+    Ok(Report { unconfirmed: api.state().await?.unconfirmed, ..report })
 }
 
 async fn keep(lock: &Lock) -> Error {

@@ -66,6 +66,18 @@ pub struct Report {
     #[serde(skip)]
     pub differences: Vec<Difference>,
     pub faults: Vec<Fault>,
+    /// How many returned users and customers await a confirmation.
+    pub unconfirmed: u64,
+    /// Whether a preview has read a database that a run would refuse.
+    #[serde(skip)]
+    pub is_other_database: bool,
+}
+
+/// Tells an operator that returned users and customers lack some of their access.
+pub fn unconfirmed_notice(count: u64) -> String {
+    format!(
+        "some access of returned ids is withheld until `charter application confirm` confirms them: {count} wait"
+    )
 }
 
 impl Report {

@@ -44,6 +44,12 @@ const METRICS: &[(&str, Kind, &str)] = &[
     ("charter_agents_connected", Gauge, "Agents that are connected to any server"),
     ("charter_agents_enrolled", Gauge, "Agents that have a certificate"),
     ("charter_append_seconds", Seconds, "Duration of a transaction, from the lock to the commit"),
+    ("charter_application_age_seconds", Gauge, "Age of Charter's copy of an application's tables"),
+    (
+        "charter_application_stale",
+        Gauge,
+        "Whether some of an application's data is older than its maximum age",
+    ),
     ("charter_backup_failures_total", Counter, "Failures in the place of the backups"),
     ("charter_backup_lag_seconds", Gauge, "Age of the oldest event that no backup has"),
     ("charter_backups_total", Counter, "Backups that succeeded or failed"),

@@ -138,7 +138,9 @@ async fn administrator_passes_every_gate() {
         let reply = call_route(&api, row, &grant, Some(&admin)).await;
         let refused = [401, 403, 405, 428].contains(&reply.status) || reply.status >= 500;
         let needs_more_than_permission = ["wrong_secret", "session_required"].contains(&reply.code());
-        let is_for_integrations = row.path == "/api/v1/comparisons" && reply.code() == "integration_boundary";
+        let is_for_integrations =
+            ["/api/v1/comparisons", "/api/v1/sync"].iter().any(|it| row.path.starts_with(it))
+                && reply.code() == "integration_boundary";
         assert!(!refused || needs_more_than_permission || is_for_integrations, "{row:?}: {}", reply.text);
         assert_ne!(reply.code(), "no_route", "{row:?}");
     }

@@ -125,8 +125,11 @@ async fn write_from_page_of_another_site_is_refused_on_every_route() {
             read.send().await;
         }
         fixture.api.unchanged_since(head);
-        // A running backup can't be resumed, only a token can renew itself, and only an integration compares.
-        if ["/resume", "/tokens/renew", "/comparisons"].iter().any(|end| row.path.ends_with(end)) {
+        // A running backup can't be resumed, only a token can renew itself, and only an integration has tables.
+        if ["/resume", "/tokens/renew", "/comparisons", "/sync/reports", "/sync/confirmations"]
+            .iter()
+            .any(|end| row.path.ends_with(end))
+        {
             continue;
         }
         let own = call(row.method).header("origin", OWN).header("sec-fetch-site", "same-origin");

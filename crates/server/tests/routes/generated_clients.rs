@@ -133,7 +133,7 @@ fn optional_list_of_a_request_can_be_null_unless_an_empty_list_means_the_same_as
 }
 
 /// The server reads each of these lists as empty if it is absent.
-const EMPTY_MEANS_NONE: [&str; 30] = [
+const EMPTY_MEANS_NONE: [&str; 32] = [
     "AccessReviewAnswers.keep",
     "AccessReviewAnswers.revoke",
     "AccessReviewCreate.reviewers",
@@ -161,6 +161,8 @@ const EMPTY_MEANS_NONE: [&str; 30] = [
     "MembersChange.remove",
     "RoleCreate.permissions",
     "ScimUser.groups",
+    "SyncCurrent.containers",
+    "SyncCurrent.users",
     "TypeDescription.actions",
     "UserCreate.groups",
     "UserCreate.leave_out",

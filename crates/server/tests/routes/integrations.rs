@@ -292,7 +292,13 @@ async fn no_route_lets_an_integration_change_what_is_not_its_own() {
         let prepared = fixture.prepare(row, ADMIN).await;
         let is_own = matches!(
             (row.method, row.path),
-            ("POST", "/api/v1/comparisons" | "/api/v1/groups" | "/api/v1/user/me/tokens/renew")
+            (
+                "POST",
+                "/api/v1/comparisons"
+                    | "/api/v1/sync/confirmations"
+                    | "/api/v1/groups"
+                    | "/api/v1/user/me/tokens/renew"
+            )
         );
         if is_own {
             continue;

@@ -290,11 +290,13 @@ async fn assert_preview_of_fixture_agrees(row: &charter_http::RouteRule) {
     assert_preview_agrees(&fixture.api, secret, row.method, path.trim_start_matches("/api/v1"), body).await;
 }
 
-const TESTED_ELSEWHERE: [&str; 2] = [
+const TESTED_ELSEWHERE: [&str; 3] = [
     // The tests of projections preview it, because it needs a projection that has stopped.
     "/api/v1/projections/{name}/skip",
     // Only an integration compares, and an integration previews nothing. A comparison has a dry run instead.
     "/api/v1/comparisons",
+    // Only an integration confirms. `/sync/returned` lists what it would confirm.
+    "/api/v1/sync/confirmations",
 ];
 
 #[tokio::test]

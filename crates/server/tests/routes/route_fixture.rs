@@ -219,8 +219,8 @@ impl RouteFixture {
             "ceilings" => return crate::ceilings::prepare(&self.api, row, prepared).await,
             "access-reviews" => return crate::access_reviews::prepare(self, row, prepared).await,
             "integrations" => return integrations::prepare(self, row, USERNAMES[column], prepared).await,
-            // Only an integration compares, so an integration stands in for the administrator.
-            "comparisons" if column == ADMIN => {
+            // Only an integration has tables, so an integration stands in for the administrator.
+            "comparisons" | "sync" if column == ADMIN => {
                 prepared.secret =
                     Some(integrations::create_in_fixture(self, &format!("i{}", prepared.n)).await);
             }

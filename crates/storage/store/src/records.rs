@@ -41,11 +41,13 @@ pub enum RecordKind {
     LostRecords,
     /// The mark of a restored store that has not replaced its installation.
     CopyMark,
+    /// The last report of `charter application sync` for one application.
+    SyncReport,
 }
 
 impl RecordKind {
     /// All kinds.
-    pub const ALL: [Self; 16] = [
+    pub const ALL: [Self; 17] = [
         Self::Factor,
         Self::Challenge,
         Self::Spent,
@@ -62,6 +64,7 @@ impl RecordKind {
         Self::ImportListing,
         Self::LostRecords,
         Self::CopyMark,
+        Self::SyncReport,
     ];
 
     /// The text that stores save.
@@ -83,6 +86,7 @@ impl RecordKind {
             Self::ImportListing => "import_listing",
             Self::LostRecords => "lost_records",
             Self::CopyMark => "copy_mark",
+            Self::SyncReport => "sync_report",
         }
     }
 

@@ -18,5 +18,6 @@ mod hidden_in_homes;
 mod integration_callers;
 pub(crate) mod prepared_check;
 mod remaining_access;
+pub(crate) mod staleness;
 pub(crate) mod unregistered;
 pub(crate) mod who_can;

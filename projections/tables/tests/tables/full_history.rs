@@ -40,7 +40,12 @@ fn add_examples(history: History) -> History {
                 | Area::Feature(_)
         )
     };
-    EVENT_TYPES.iter().map(example).filter(is_told_by_examples).fold(history, |history, event| match event {
+    let mut story: Vec<Event> = EVENT_TYPES.iter().map(example).filter(is_told_by_examples).collect();
+    // The registry lists the events of sync after the removal of their integration.
+    story.sort_by_key(|event| {
+        matches!(event, Event::IntegrationRemovalStarted(_) | Event::IntegrationRemoved(_))
+    });
+    story.into_iter().fold(history, |history, event| match event {
         // Only a user who exists can be linked or accepted.
         Event::ClusterLinked(link) => history.event(ClusterLinked { user: ids::user("tom"), ..link }),
         Event::KeeperReplaced(_) => {

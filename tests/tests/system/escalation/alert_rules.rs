@@ -105,6 +105,7 @@ fn each_alert_of_servers_fires_on_its_fault_and_none_without() {
         ("CharterDecisionsUnpublished", "charter_decisions_unpublished_total", "5x70", "0+1x70"),
         ("CharterFollowerStale", "charter_follower_stale_seconds", "1x70", "0+60x70"),
         ("CharterFollowerStopped", "charter_follower_stopped", "0x70", "1x70"),
+        ("CharterApplicationStale", "charter_application_stale", "0x70", "1x70"),
         ("CharterSyncAbsent", "charter_sync_leader", "1x70", "1x9 stale"),
         ("CharterSyncUnhealthy", "charter_sync_healthy", "1x70", "0x70"),
         ("CharterSyncBehind", "charter_sync_oldest_mark_seconds", "1x70", "0+60x70"),

@@ -19,7 +19,7 @@ async fn migration_that_replaces_a_table_lifts_no_deny() {
     tracker.database.run("INSERT INTO blocks VALUES (1, 1)").await;
     tracker.set_file(&FILE.replace("customers: SELECT id AS external_id FROM teams;", SLOW_CUSTOMERS));
     let _copy = tracker.follow(&[]);
-    wait_for_log(&tracker, "everything was compared").await;
+    tracker.wait_for_first_report().await;
     let before = tracker.version().await;
 
     for migration in [
@@ -123,8 +123,9 @@ async fn deny_in_an_unknown_container_suspends_its_users_until_it_is_corrected()
     tracker.sync_with_exit(1);
     tracker.database.run("INSERT INTO charter_marks (changed) VALUES ('user:1'), ('team:1')").await;
     let _copy = tracker.follow(&[]);
-    wait_for_log(&tracker, "everything was compared").await;
-    assert_eq!(tracker.version().await, suspended);
+    tracker.wait_for_first_report().await;
+    // The only new event starts the maximum age.
+    assert_eq!(tracker.version().await, suspended.map(|version| version + 1));
 
     mark(&mut tracker, "DELETE FROM bans", "'team:One'").await;
     assert!(tracker.can(1, 11).await);

@@ -9,6 +9,7 @@ pub(super) enum Kind {
     Sqlite,
     Postgres,
     MySql,
+    MariaDb,
 }
 
 pub(super) enum Database {
@@ -48,11 +49,11 @@ impl Database {
                 let connection = PgConnection::connect(&server.admin_url()).await.unwrap();
                 Self::Postgres(server, connection)
             }
-            Kind::MySql => {
+            Kind::MySql | Kind::MariaDb => {
                 // The command must not depend on these defaults of the server.
-                let server =
-                    MySql::start_with(&["--autocommit=0", "--init-connect=SET sql_select_limit = 2"])
-                        .unwrap();
+                let options = &["--autocommit=0", "--init-connect=SET sql_select_limit = 2"];
+                let start = if kind == Kind::MySql { MySql::start_with } else { MySql::start_mariadb };
+                let server = start(options).unwrap();
                 let connection = connect_to_mysql(&server.url()).await;
                 Self::MySql(server, connection)
             }
@@ -60,7 +61,7 @@ impl Database {
         let name = match kind {
             Kind::Sqlite => "SQLite",
             Kind::Postgres => "PostgreSQL",
-            Kind::MySql => "MySQL",
+            Kind::MySql | Kind::MariaDb => "MySQL",
         };
         let reference = include_str!("../../../../docs/reference/sync.md");
         let (_, statement) = reference.split_once(&format!("| {name} | `")).unwrap();
@@ -106,11 +107,20 @@ impl Database {
     }
 
     pub(super) async fn mark_count(&mut self) -> i64 {
-        let sql = "SELECT count(*) FROM charter_marks";
+        self.count("charter_marks").await
+    }
+
+    /// `rows` is a table, with or without a condition.
+    pub(super) async fn count(&mut self, rows: &str) -> i64 {
+        let sql = format!("SELECT count(*) FROM {rows}");
         match self {
-            Self::Sqlite(_, connection) => connection.query_row(sql, [], |row| row.get(0)).unwrap(),
-            Self::Postgres(_, connection) => sqlx::query(sql).fetch_one(connection).await.unwrap().get(0),
-            Self::MySql(_, connection) => sqlx::query(sql).fetch_one(connection).await.unwrap().get(0),
+            Self::Sqlite(_, connection) => connection.query_row(&sql, [], |row| row.get(0)).unwrap(),
+            Self::Postgres(_, connection) => {
+                sqlx::query(AssertSqlSafe(sql)).fetch_one(connection).await.unwrap().get(0)
+            }
+            Self::MySql(_, connection) => {
+                sqlx::query(AssertSqlSafe(sql)).fetch_one(connection).await.unwrap().get(0)
+            }
         }
     }
 

@@ -120,7 +120,7 @@ async fn revocations_pass_the_marks_of_a_bulk_update() {
 async fn copy_without_the_right_for_the_sequence_works_and_takes_over_from_a_paused_copy() {
     let mut tracker = loaded(Kind::Postgres).await;
     let rights = "CREATE ROLE sync LOGIN PASSWORD 'secret'; GRANT SELECT ON ALL TABLES IN SCHEMA public TO sync; \
-        GRANT INSERT, DELETE ON charter_marks TO sync";
+        GRANT INSERT, DELETE ON charter_marks TO sync; GRANT INSERT, UPDATE ON charter_marks_counter TO sync";
     tracker.database.run(rights).await;
     tracker.address = Some(tracker.database.url_of("sync:secret"));
     let (first, _) = following(&tracker).await;

@@ -111,6 +111,10 @@ impl Tables {
         self.delete_dependent_rows();
     }
 
+    pub(super) fn without_shares(&self) -> Self {
+        Self { shares: BTreeSet::new(), ..self.clone() }
+    }
+
     /// Does what foreign keys would do. Only members have shares and tasks.
     fn delete_dependent_rows(&mut self) {
         let Self { users, teams, memberships, projects, tasks, shares, blocks } = self;

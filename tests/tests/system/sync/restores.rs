@@ -30,7 +30,7 @@ async fn revocation_that_a_restore_has_lost_is_repeated_without_a_mark() {
     let _copy = tracker.follow(&[]);
     wait_for_log(&tracker, "everything was compared").await;
     assert!(!tracker.can(3, 12).await);
-    // The next look begins a statement that has seen the revocation.
+    // The next report names an event after the revocation.
     tokio::time::sleep(std::time::Duration::from_secs(7)).await;
 
     tracker.kill_server();
@@ -42,5 +42,7 @@ async fn revocation_that_a_restore_has_lost_is_repeated_without_a_mark() {
         tracker.administrator.post("/api/v1/groups", &group).await.unwrap().expect(201).unwrap();
     }
 
-    eventually("the share is revoked again", 60, async || !tracker.can(3, 12).await).await.unwrap();
+    eventually("the share is revoked again", 60, async || tracker.answer(3, 12).await == Some(false))
+        .await
+        .unwrap();
 }

@@ -8,7 +8,7 @@ use charter_tests::{Caller, Metrics, eventually};
 use serde_json::json;
 
 /// User 1 reads team 1, and user 2 reads team 2. `task:12` is private and shared with user 3.
-const ROWS: &str = "
+pub(super) const ROWS: &str = "
     INSERT INTO people VALUES (1, true, 'Ann'), (2, true, 'Bob'), (3, true, 'Cem');
     INSERT INTO teams VALUES (1), (2);
     INSERT INTO memberships VALUES (1, 1, true, false), (2, 2, true, false), (1, 3, false, true), (2, 3, false, false);
@@ -181,7 +181,7 @@ async fn moved_object_keeps_its_identity_whichever_customer_is_marked() {
     let leaves_deleted_team = "UPDATE projects SET team_id = 2; DELETE FROM teams WHERE id = 1";
     mark(&mut tracker, leaves_deleted_team, "'team:1'").await;
 
-    assert_eq!(tracker.object("team/1").await, None);
+    assert!(tracker.can(2, 11).await && !tracker.can(1, 11).await);
     assert_eq!(tracker.object("task/12").await.unwrap()["id"], id);
 }
 
@@ -292,7 +292,7 @@ grants: >
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn customer_with_thousands_of_rows_is_loaded_and_removed() {
+async fn customer_with_thousands_of_rows_is_loaded_and_shut_out() {
     let mut tracker = loaded(Kind::Sqlite).await;
     let numbers = "WITH RECURSIVE n(i) AS (SELECT 100 UNION ALL SELECT i + 1 FROM n WHERE i < 1300)";
     tracker
@@ -309,7 +309,7 @@ async fn customer_with_thousands_of_rows_is_loaded_and_removed() {
     tracker.database.run("DELETE FROM projects WHERE team_id = 1; UPDATE tasks SET owner_id = NULL").await;
     tracker.sync();
 
-    assert_eq!(tracker.object("team/1").await, None);
+    assert!(!tracker.can(1, 100).await && tracker.object("task/100").await.is_some());
     assert_eq!(tracker.differences(), "");
 }
 

@@ -1,7 +1,7 @@
 //! A tracker with teams, projects and tasks, whose tables feed a real server.
 
 use super::database::{Database, Kind};
-use charter_tests::{Background, Caller, DatabaseKind, Installation, Server};
+use charter_tests::{Background, Caller, DatabaseKind, Installation, Server, eventually};
 use serde_json::{Value, json};
 use std::{
     fs::{self, File},
@@ -12,7 +12,7 @@ use tempfile::TempDir;
 
 pub(super) const READ: &str = "tracker.task.read";
 
-const TABLES: &str = "
+pub(super) const TABLES: &str = "
     CREATE TABLE people (id integer PRIMARY KEY, active boolean, name varchar(200));
     CREATE TABLE teams (id integer PRIMARY KEY);
     CREATE TABLE memberships (team_id integer, user_id integer, is_reader boolean, is_lead boolean);
@@ -88,9 +88,14 @@ fn catalog() -> Value {
 
 impl Tracker {
     pub(super) async fn start(kind: Kind) -> Self {
+        Self::start_with_store(kind, DatabaseKind::Sqlite).await
+    }
+
+    /// `store` is where Charter keeps its own data.
+    pub(super) async fn start_with_store(kind: Kind, store: DatabaseKind) -> Self {
         let mut database = Database::start(kind).await;
         database.run(TABLES).await;
-        let installation = Installation::new(DatabaseKind::Sqlite).unwrap();
+        let installation = Installation::new(store).unwrap();
         let server =
             Server::start_nth(&installation, 0, charter_test_services::free_port().unwrap()).await.unwrap();
         let administrator = server.set_up().await.unwrap();
@@ -115,7 +120,7 @@ impl Tracker {
         fs::write(self.folder.path().join("sync.yaml"), text).unwrap();
     }
 
-    fn command(&self, options: &[&str]) -> Command {
+    fn command_of_application(&self) -> Command {
         let mut command = self.installation.command().unwrap();
         command
             .env("CHARTER_SERVER", self.application.url())
@@ -123,8 +128,38 @@ impl Tracker {
         command
             .env("CHARTER_SYNC_DATABASE", self.address.clone().unwrap_or_else(|| self.database.url()))
             .current_dir(self.folder.path());
+        command
+    }
+
+    fn command(&self, options: &[&str]) -> Command {
+        let mut command = self.command_of_application();
         command.args(["application", "sync", "sync.yaml"]).args(options);
         command
+    }
+
+    /// Runs `charter application confirm`, and returns what it prints.
+    #[track_caller]
+    pub(super) fn confirm(&self, arguments: &[&str]) -> String {
+        let output =
+            self.command_of_application().args(["application", "confirm"]).args(arguments).output().unwrap();
+        assert!(output.status.success(), "{output:?}");
+        String::from_utf8(output.stdout).unwrap()
+    }
+
+    pub(super) async fn set_max_age(&self, seconds: u32) {
+        let patch = json!({"max_age_seconds": seconds});
+        self.administrator.patch("/api/v1/integrations/tracker", &patch).await.unwrap().expect(200).unwrap();
+    }
+
+    /// Returns how current the server says that the application is.
+    pub(super) async fn status(&self) -> Value {
+        self.administrator.get("/api/v1/integrations/tracker").await.unwrap().body["sync"].take()
+    }
+
+    /// Waits until the maximum age applies.
+    pub(super) async fn wait_for_first_report(&self) {
+        let has_age = async || self.status().await["age_seconds"].is_u64();
+        assert!(eventually("the application has an age", 60, has_age).await.is_ok(), "{}", self.log());
     }
 
     pub(super) fn run(&self, options: &[&str]) -> Output {
@@ -182,6 +217,10 @@ impl Tracker {
         self.server.take().unwrap().kill().unwrap();
     }
 
+    pub(super) async fn start_second_server(&self) -> Server {
+        Server::start_nth(&self.installation, 1, charter_test_services::free_port().unwrap()).await.unwrap()
+    }
+
     pub(super) fn data_folder(&self) -> PathBuf {
         self.installation.data_folder(0)
     }
@@ -193,11 +232,12 @@ impl Tracker {
 
     /// Asks about a task that is registered, or else is not readable.
     pub(super) async fn can(&self, user: u8, task: u8) -> bool {
-        let question =
-            json!({"user": user.to_string(), "permission": READ, "object": format!("task:{task}")});
-        let response = self.application.post("/api/v1/check", &question).await.unwrap();
-        assert!([200, 404].contains(&response.status), "{}", response.body);
-        response.body["allowed"] == true
+        self.answer(user, task).await.unwrap_or_else(|| panic!("the data is stale: {}", self.log()))
+    }
+
+    /// Like [`Self::can`], but returns `None` if the check is refused as stale.
+    pub(super) async fn answer(&self, user: u8, task: u8) -> Option<bool> {
+        answer_of(&self.application, user, task).await
     }
 
     /// Asks about a task of a project, which need not be registered.
@@ -215,4 +255,15 @@ impl Tracker {
         assert!([200, 404].contains(&response.status), "{}", response.body);
         (response.status == 200).then_some(response.body)
     }
+}
+
+/// Like [`Tracker::answer`], on any server.
+pub(super) async fn answer_of(application: &Caller, user: u8, task: u8) -> Option<bool> {
+    let question = json!({"user": user.to_string(), "permission": READ, "object": format!("task:{task}")});
+    let response = application.post("/api/v1/check", &question).await.unwrap();
+    if response.code() == "sync_stale" {
+        return None;
+    }
+    assert!([200, 404].contains(&response.status), "{}", response.body);
+    Some(response.body["allowed"] == true)
 }

@@ -41,7 +41,7 @@ async fn triggers_follow_changes_and_their_loss_is_noticed(kind: Kind) {
 
     let drop_trigger = match kind {
         Kind::Postgres => "ALTER TABLE tasks DISABLE TRIGGER charter_marks_tasks_rows",
-        Kind::MySql | Kind::Sqlite => "DROP TRIGGER charter_marks_tasks_update",
+        Kind::MySql | Kind::MariaDb | Kind::Sqlite => "DROP TRIGGER charter_marks_tasks_update",
     };
     tracker.database.run(&format!("{drop_trigger}; UPDATE tasks SET owner_id = NULL")).await;
     eventually("a pass finds the change", 60, async || !tracker.can(3, 21).await).await.unwrap();

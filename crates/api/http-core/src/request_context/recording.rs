@@ -26,7 +26,7 @@ impl AuthenticatedRequest {
         self.app.control.decision_log().asker(Source::Api, &self.caller).filter(|_| self.as_of.is_none())
     }
 
-    fn is_from_dashboard(&self) -> bool {
+    pub(crate) fn is_from_dashboard(&self) -> bool {
         self.caller.token().is_none() && self.headers.contains_key(PAGE_HEADER)
     }
 

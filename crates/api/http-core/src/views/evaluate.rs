@@ -23,7 +23,8 @@ use charter_events::{
     UserId,
 };
 use charter_policy::{
-    AccessError, Decision, DecisionReason, EffectiveEntry, EffectiveState, Policy, PreparedCheck, Verdict,
+    AccessError, Decision, DecisionReason, EffectiveEntry, EffectiveState, Policy, PreparedCheck, StaleData,
+    Staleness, Verdict,
 };
 use smallvec::SmallVec;
 use std::{borrow::Cow, cell::RefCell};
@@ -160,6 +161,8 @@ pub struct Questions<'a> {
     recording: Option<RefCell<CheckSeries<'a>>>,
     /// Present if the questions are refused, because the decision log has no room for them.
     seconds_until_next_share: Option<u64>,
+    /// What the questions are refused for.
+    staleness: Staleness,
 }
 
 impl<'a> Questions<'a> {
@@ -189,13 +192,24 @@ impl<'a> Questions<'a> {
                 .filter(|_| is_caller)
                 .and_then(|_| request.seconds_until_next_share()),
             recording: series.map(RefCell::new),
+            staleness: request.staleness(),
         }
     }
 
-    /// Keeps the questions out of the decision log: to ask why a user has access is no use of it.
+    /// Keeps the questions out of the decision log, and answers them from stale data too: to ask why a user has access
+    /// is no use of it.
     #[must_use]
     pub fn unrecorded(self) -> Self {
-        Self { recording: None, seconds_until_next_share: None, ..self }
+        Self { recording: None, seconds_until_next_share: None, staleness: Staleness::default(), ..self }
+    }
+
+    /// The dashboard decides nothing by a check, so it gets an answer.
+    #[inline]
+    fn stale_data_at(&self, scope: Scope) -> Option<&StaleData> {
+        if self.staleness.is_empty() || self.request.is_from_dashboard() {
+            return None;
+        }
+        self.staleness.of_check(&self.request.policy, self.subject.user, scope)
     }
 
     fn require_room_to_record(&self) -> Result<(), Problem> {
@@ -325,10 +339,16 @@ impl<'a> Questions<'a> {
         let can_see = || request.policy.object(object).is_some_and(|view| request.can_see(&view));
         let hidden = || Problem::not_found().with_field(field);
         let subject = self.subject_at(scope).map_err(|problem| if can_see() { problem } else { hidden() })?;
-        let decision = self.check_and_record(permission, scope);
+        let stale = self.stale_data_at(scope);
+        let decision = match stale {
+            None => self.check_and_record(permission, scope),
+            Some(_) => check(request, self.subject, permission, scope),
+        };
         // A caller who may ask about another user reads decisions on the object, and so can see it.
-        let may_know = !subject.is_caller || decision.allowed() || can_see();
-        if may_know { Ok((subject, decision)) } else { Err(hidden()) }
+        if subject.is_caller && !decision.allowed() && !can_see() {
+            return Err(hidden());
+        }
+        stale.map_or(Ok((subject, decision)), |stale| Err(stale.into()))
     }
 
     /// Converts a decision that [`Self::evaluate`] returned for a permission on a scope.

@@ -73,7 +73,7 @@ pub(crate) async fn get(request: AuthenticatedRequest) -> ApiResult<dto::Integra
     respond_with(&request, &name).await
 }
 
-/// Changes for whom an integration acts, or its quota.
+/// Changes for whom an integration acts, its quota or its maximum age.
 ///
 /// The caller must be a permanent administrator.
 #[describe(operation_id = "edit_integration", tag = "integrations",
@@ -90,6 +90,7 @@ pub(crate) async fn patch(
         name: name.clone(),
         acts_for: body.value.acts_for.as_deref().map(|names| groups(&request, names)).transpose()?,
         quota: body.value.quota.map(|changes| with_changes(present.quota, changes)),
+        max_age_seconds: body.value.max_age_seconds.map(|seconds| (seconds > 0).then_some(seconds)),
     };
     let receipt = request.submit(command, body.hash).await?;
     let after = request.after_command(&receipt, |policy| policy.integration(name.as_str()).is_some()).await?;
@@ -189,8 +190,27 @@ fn to_response(
         acts_for: groups.map(|group| views::group_ref(request, &group)).collect(),
         quota: integration.quota.into(),
         usage: integration.usage.into(),
+        max_age_seconds: policy.sync_settings(integration.service).max_age_seconds,
+        sync: sync_status(request, integration.service),
         created_at: integration.created_at,
         changed_at: integration.changed_at,
         policy_version: policy.version(),
     }
+}
+
+fn sync_status(request: &AuthenticatedRequest, service: UserId) -> Option<dto::SyncStatus> {
+    let policy = &request.policy;
+    let settings = Some(policy.sync_settings(service)).filter(|it| it.start.is_some())?;
+    let current_at = policy.current_at(settings, request.app.control.sync_reports().progress().get(&service));
+    let age_micros = current_at.map(|time| request.now.as_micros().saturating_sub(time.as_micros()));
+    let staleness = request.staleness();
+    let stale = staleness.all().iter().find(|it| it.service == service);
+    let partly = stale.filter(|it| !it.is_everything());
+    Some(dto::SyncStatus {
+        age_seconds: age_micros.map(|micros| u64::try_from(micros / 1_000_000).unwrap_or_default()),
+        stale: stale.is_some_and(|it| it.is_everything()),
+        stale_users: partly.map_or(0, |it| it.users.len() as u64),
+        stale_containers: partly.map_or(0, |it| it.containers.len() as u64),
+        unconfirmed: policy.unconfirmed_rows(service).count() as u64,
+    })
 }

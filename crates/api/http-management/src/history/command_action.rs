@@ -50,6 +50,10 @@ const CONSEQUENCES: &[&str] = &[
     "integration.resource_added",
     "integration.acted",
     "integration.checked",
+    "integration.row_vanished",
+    "integration.row_returned",
+    "integration.row_confirmed",
+    "integration.access_withheld",
     "history.undone",
     "history.set_applied",
 ];

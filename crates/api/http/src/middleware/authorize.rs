@@ -45,6 +45,7 @@ use std::{
 const AS_OF_TIME: HeaderName = HeaderName::from_static("as-of-time");
 const AS_OF_HASH: HeaderName = HeaderName::from_static("as-of-hash");
 const CREDENTIALS_ENDED: HeaderName = HeaderName::from_static("credentials-ended");
+const SYNC_STALE: HeaderName = HeaderName::from_static("sync-stale");
 
 /// Passes a request to its handler, or refuses it. What few requests wait for is boxed, to keep this future small.
 pub(super) async fn authorize(
@@ -192,6 +193,9 @@ async fn run_handler(
         Some(text) => Box::pin(resolve_as_of(&current, text)).await?,
     };
     let as_of = admitted.as_of.map(|head| (head, admitted.now));
+    // A decision or a command is refused instead.
+    let only_informs = !context.route.is_decision && !context.route.writes;
+    let stale_applications = if only_informs { admitted.stale_applications() } else { None };
     // A previewed command has no admission, and uses the budget and the turn of the request that previews it.
     let needs_turn = admission.is_some_and(|it| QuestionTurns::is_needed(context.route, it.body.len()));
     let handling = pin!(async {
@@ -212,6 +216,9 @@ async fn run_handler(
     };
     let mut response = name_missing_resource(response, &context.path_params, context.route);
     add_as_of_headers(&mut response, as_of);
+    if let Some(names) = stale_applications {
+        response.headers_mut().insert(SYNC_STALE, names);
+    }
     add_credentials_ended_header(&mut response, &context.credentials_ended);
     Ok(response)
 }

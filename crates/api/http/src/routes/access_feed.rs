@@ -82,12 +82,19 @@ pub(crate) async fn changes(
     work::remove_limit();
 
     let control = &request.app.control;
+    let followed = question.folder.map_or(Scope::Global, Scope::Object);
+    let permission = question.permission.clone();
     let mut reader = FeedReader::open(control, request.share, question, start).await.map_err(problem_of)?;
     let page = wait_for_page(&mut reader, rows_max, deadline, shutdown).await.map_err(problem_of)?;
     let current = authorize_again(&request).await?;
     if page.is_caught_up && page.changes.is_empty() && !reader.has_folder() {
         let name = request.params.text(FOLDER).unwrap_or_default();
         return Err(Problem::no_such("folder", name).with_field(FOLDER.name));
+    }
+    let staleness = current.staleness();
+    let stale = staleness.of_feed(&current.policy, &permission, followed);
+    if let Some(stale) = stale.filter(|_| page.is_caught_up && page.changes.is_empty()) {
+        return Err(stale.into());
     }
     let names = user_names(&current, &page).await?;
     let end = reader.finish();
@@ -96,7 +103,7 @@ pub(crate) async fn changes(
         changes: page.changes.into_iter().map(|change| to_change(change, &names, &binding)).collect(),
         cursor: end.to_text(&binding),
         unknown: unknown_spans(&current, start, end).await?,
-        caught_up: page.is_caught_up,
+        caught_up: page.is_caught_up && stale.is_none(),
     };
     Ok(ApiResponse::ok(current.policy.version(), response))
 }

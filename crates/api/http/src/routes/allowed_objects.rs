@@ -83,6 +83,7 @@ fn find<'a>(
     views::require_for_objects(request, &question.permission, "permission")?;
     let of = views::question_type(request, &question.object_type)?;
     let subject = views::question_subject(request, question.user.as_deref(), request.widest_scope())?;
+    request.require_current_list(subject.user, of.as_str(), request.widest_scope())?;
     let filter = [&format!("{:?}", subject.user), question.permission.as_str(), of.as_str()];
     let page = request.page_from_body(&filter, question.limit, question.cursor.as_deref())?;
     let permission = request.policy.permission(question.permission.as_str());

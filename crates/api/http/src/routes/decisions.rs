@@ -116,6 +116,7 @@ pub(crate) async fn effective(
     if question_details::are_wanted(&request)? {
         question_details::add_to_permissions(&request, subject, scope, &mut answer.permissions);
     } else {
+        request.require_current(subject.user, scope)?;
         request.record_effective(subject.user, scope, &entries);
     }
     Ok(ApiResponse::ok(request.policy.version(), answer))

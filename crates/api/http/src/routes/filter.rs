@@ -39,6 +39,7 @@ pub(crate) async fn filter(
     let within = question.within.as_deref().map(find_folder).transpose()?;
     let scope = within.map_or(request.widest_scope(), Scope::Object);
     let subject = views::question_subject(&request, question.user.as_deref(), scope)?;
+    request.require_current_list(subject.user, object_type.as_str(), scope)?;
     let asked = Asked::List { permission: question.permission.clone() };
     match within {
         Some(folder) => request.record_list_within(subject.user, asked, folder),

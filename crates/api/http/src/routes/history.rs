@@ -129,6 +129,7 @@ pub(crate) async fn log(request: AuthenticatedRequest) -> ApiResult<dto::LogInfo
         recorded_at: head.recorded_at,
         verifier_key: request.app.control.transparency_log().verifier_key(),
         state_digest,
+        sync: super::sync::progress_of_all(&request),
     };
     Ok(ApiResponse::ok(version, info))
 }

@@ -15,6 +15,8 @@ mod health;
 mod history;
 mod objects;
 pub(crate) mod references;
+mod returned_rows;
+mod sync;
 
 pub(crate) use health::ApplicationDocument;
 
@@ -86,6 +88,11 @@ pub(crate) static ROUTES: &[Route] = routes! {
 
     write  POST   "/api/v1/changes", SignedIn, [], changes::apply + ForUsers + Restartable;
     write  POST   "/api/v1/comparisons", SignedIn, [], comparisons::compare + ForIntegrations + Restartable + LargeBody;
+    read   GET    "/api/v1/sync", SignedIn, [], sync::state + ForIntegrations;
+    read   GET    "/api/v1/sync/head", SignedIn, [], sync::head + ForIntegrations + Monitored;
+    read   POST   "/api/v1/sync/reports", SignedIn, [], sync::report + ForIntegrations + Monitored;
+    read   GET    "/api/v1/sync/returned", SignedIn, [LIMIT, CURSOR], returned_rows::list + ForIntegrations;
+    write  POST   "/api/v1/sync/confirmations", SignedIn, [], returned_rows::confirm + ForIntegrations;
     read   GET    "/api/v1/customers", SignedIn, [LIMIT, CURSOR, customers::INTEGRATION, customers::DETAILS],
            customers::list + ForUsers;
 

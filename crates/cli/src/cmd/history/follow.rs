@@ -137,7 +137,7 @@ fn parse_object(text: &str) -> Outcome<(String, String)> {
 impl WatchedDecision {
     /// Evaluates the decision. No user is allowed anything on an object that does not exist.
     fn decide(&self, follower: &Follower) -> Result<Decision, StaleError> {
-        let policy = follower.fresh_policy()?;
+        let policy = follower.policy();
         let missing_object = Scope::Object(ObjectId::UNKNOWN);
         let scope = match &self.object {
             None => Scope::Global,
@@ -146,7 +146,7 @@ impl WatchedDecision {
                 named.or_else(|| name.parse().ok()).map_or(missing_object, Scope::Object)
             }
         };
-        Ok(policy.check(self.user, &self.permission, scope, follower.now()))
+        follower.check(self.user, &self.permission, scope, follower.now())
     }
 }
 

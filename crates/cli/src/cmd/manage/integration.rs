@@ -1,6 +1,6 @@
 //! `charter application`: creates, shows, changes and removes applications.
 
-use super::{catalog, sync};
+use super::{catalog, returned_rows, sync};
 use crate::{
     app::App,
     client::{ApiResponse, Client, route},
@@ -11,9 +11,9 @@ use crate::{
 };
 use charter_api_types::{
     Integration, IntegrationCreate, IntegrationCreated, IntegrationPatch, IntegrationQuota,
-    IntegrationRemoval, IntegrationRemove, ScopeRef,
+    IntegrationRemoval, IntegrationRemove, ScopeRef, SyncStatus,
 };
-use charter_events::{ExternalId, Namespace};
+use charter_events::{ExternalId, Namespace, duration_text};
 use std::path::PathBuf;
 
 const INTEGRATION: TableLayout = TableLayout {
@@ -51,6 +51,9 @@ pub(crate) enum Verb {
     /// Make Charter equal to the application's own tables, with the application's token
     #[command(after_help = example(&["charter application sync sync.yaml --preview"]))]
     Sync(sync::Args),
+    /// Give returned users and customers their withheld access back, with the application's token
+    #[command(after_help = example(&["charter application confirm --preview"]))]
+    Confirm(returned_rows::Args),
     /// List the applications
     Ls,
     /// Show an application, with what it has and its quota
@@ -59,7 +62,7 @@ pub(crate) enum Verb {
         /// The application
         name: String,
     },
-    /// Change for whom an application acts, or its quota
+    /// Change for whom an application acts, its quota or its maximum age
     #[command(after_help = example(&["charter application edit docs --acts-for ops --max-objects 2000000"]))]
     Edit {
         /// The application
@@ -70,6 +73,9 @@ pub(crate) enum Verb {
         /// Let it act only for its own users
         #[arg(long, conflicts_with = "acts_for")]
         own_users_only: bool,
+        /// How long a change of its tables may take before Charter refuses to answer: `5s` to `1d`, or `none`
+        #[arg(long, value_name = "LENGTH", value_parser = parse_max_age)]
+        max_age: Option<u32>,
         #[command(flatten)]
         quota: QuotaArgs,
     },
@@ -113,6 +119,13 @@ fn parse_folder(text: &str) -> Result<ExternalId, charter_events::InvalidName> {
     text.strip_prefix("folder:").unwrap_or(text).parse()
 }
 
+/// Returns the seconds, and 0 for no limit. The server checks the range.
+fn parse_max_age(text: &str) -> Result<u32, &'static str> {
+    let seconds = charter_input::parse_duration(text).and_then(|it| u32::try_from(it.as_secs()).ok());
+    let valid = seconds.filter(|seconds| *seconds > 0);
+    valid.or((text == "none").then_some(0)).ok_or("expected a length from `5s` to `1d`, or `none`")
+}
+
 pub(crate) async fn run(app: &App, verb: Verb) -> Outcome {
     let client = app.client()?;
     match verb {
@@ -133,15 +146,16 @@ pub(crate) async fn run(app: &App, verb: Verb) -> Outcome {
             .await?;
         }
         Verb::Sync(args) => return sync::run(app, args).await,
+        Verb::Confirm(args) => returned_rows::run(app, &client, &args).await?,
         Verb::Ls => app.out.rows(&INTEGRATION, &client.list_unpaged("/integrations").await?)?,
         Verb::Show { name } => {
             let response = get(&client, &name).await?;
             let integration: Integration = response.parse()?;
             app.out.value(&response.body, || details(&integration, &response))?;
         }
-        Verb::Edit { name, acts_for, own_users_only, quota } => {
+        Verb::Edit { name, acts_for, own_users_only, max_age, quota } => {
             let acts_for = (own_users_only || !acts_for.is_empty()).then_some(acts_for);
-            let patch = IntegrationPatch { acts_for, quota: quota.given() };
+            let patch = IntegrationPatch { acts_for, quota: quota.given(), max_age_seconds: max_age };
             if patch == IntegrationPatch::default() {
                 return Err(Failure::usage("nothing to change")
                     .hint("add `--acts-for`, or an option such as `--max-objects`"));
@@ -194,7 +208,36 @@ fn details(integration: &Integration, response: &ApiResponse) -> String {
         ("objects", format!("{} of {}", usage.objects, quota.objects)),
         ("grants", format!("{} of {}", usage.grants, quota.grants)),
     ];
-    lines.map(|(name, value)| format!("{name:12} {value}\n")).concat()
+    let of_sync = integration.sync.iter().flat_map(|sync| sync_lines(sync, integration.max_age_seconds));
+    lines.into_iter().chain(of_sync).map(|(name, value)| format!("{name:12} {value}\n")).collect()
+}
+
+fn sync_lines(sync: &SyncStatus, max_age_seconds: Option<u32>) -> Vec<(&'static str, String)> {
+    let age = match sync.age_seconds {
+        Some(seconds) => format!("{seconds}s"),
+        None => "unknown until `charter application sync --follow` has compared everything".to_owned(),
+    };
+    let stale = match sync {
+        SyncStatus { stale: true, .. } => "everything".to_owned(),
+        SyncStatus { stale_users: 0, stale_containers: 0, .. } => "nothing".to_owned(),
+        _ => format!("{} and {}", count(sync.stale_users, "user"), count(sync.stale_containers, "container")),
+    };
+    let mut lines = vec![
+        ("age", age),
+        ("maximum age", max_age_seconds.map_or_else(|| "none".to_owned(), duration_text)),
+        ("stale", stale),
+    ];
+    if sync.unconfirmed > 0 {
+        lines.push((
+            "unconfirmed",
+            format!("{}: see `charter application confirm`", count(sync.unconfirmed, "id")),
+        ));
+    }
+    lines
+}
+
+fn count(number: u64, noun: &str) -> String {
+    counted(usize::try_from(number).unwrap_or(usize::MAX), noun)
 }
 
 async fn remove(app: &App, client: &Client, name: &str, is_confirmed: bool) -> Outcome<()> {
@@ -219,7 +262,6 @@ async fn remove(app: &App, client: &Client, name: &str, is_confirmed: bool) -> O
 
 fn removal_preview(integration: &Integration) -> String {
     let Integration { name, usage, policy_version, .. } = integration;
-    let count = |number: u64, noun: &str| counted(usize::try_from(number).unwrap_or(usize::MAX), noun);
     format!(
         "At version {policy_version}, the removal\n\
          - deletes {}, with {} and {}\n\

@@ -27,6 +27,7 @@ mod offboard;
 pub(crate) mod permission;
 pub(crate) mod request;
 mod reset_links_in_bulk;
+mod returned_rows;
 pub(crate) mod review;
 pub(crate) mod role;
 mod sharing;

@@ -44,12 +44,15 @@ pub(crate) struct Args {
     /// `--preview`, print the statements for a migration
     #[arg(long, value_name = "ROLE", num_args = 0..=1, require_equals = true, conflicts_with = "follow")]
     install_triggers: Option<Option<String>>,
+    /// Only accept the database as the application's own, after it was restored or replaced
+    #[arg(long, conflicts_with_all = ["follow", "install_triggers"])]
+    accept_database: bool,
 }
 
 pub(crate) async fn run(app: &App, args: Args) -> Outcome {
-    if args.follow && app.is_preview() {
+    if (args.follow || args.accept_database) && app.is_preview() {
         return Err(Failure::usage(
-            "`--preview` lists the differences once, so it can't be combined with `--follow`",
+            "`--preview` lists the differences once, so it can't be combined with `--follow` or `--accept-database`",
         ));
     }
     let failure = |error| failure_of(&args.file, error);
@@ -60,6 +63,11 @@ pub(crate) async fn run(app: &App, args: Args) -> Outcome {
     let settings = settings(app, file)?;
     if args.follow {
         return follow(settings, &args).await;
+    }
+    if args.accept_database {
+        charter_sync::accept_database(&settings).await.map_err(failure)?;
+        app.out.note("The database is accepted. The next run makes Charter equal to it.");
+        return Ok(Exit::Done);
     }
     let mut bar = None;
     let progress = |done, total| {
@@ -139,6 +147,12 @@ fn print(app: &App, report: &Report) -> Outcome {
     }
     for fault in faults.iter().take(PRINTED_FAULTS_MAX) {
         app.out.warn(&format!("warning: {fault}"));
+    }
+    if report.is_other_database {
+        app.out.warn(&format!("warning: {}", Error::OtherDatabase));
+    }
+    if report.unconfirmed > 0 {
+        app.out.warn(&format!("warning: {}", charter_sync::unconfirmed_notice(report.unconfirmed)));
     }
     let is_unchanged = created + changed + removed == 0;
     if app.is_preview() {

@@ -5,7 +5,7 @@
 //! ever waits.
 
 use super::{Comparison, Finding, Thing};
-use crate::goals::{Goal, GrantGoal, ItemOutcome, ObjectGoal, RoleGoal, RoleName};
+use crate::goals::{Goal, GrantGoal, ItemOutcome, ObjectGoal, RoleGoal, RoleName, absence::ABSENT};
 use charter_events::{Content, Effect, GroupId, ObjectId, Pattern, Scope, Subject};
 use charter_policy::GrantView;
 
@@ -16,7 +16,7 @@ impl Comparison<'_> {
         let changes = |member: &str| finding.changed.contains(&member);
         match goal {
             Goal::Object(object) => self.object_gives_access(object, finding),
-            Goal::Customer(_) => is_new || changes("parent"),
+            Goal::Customer(_) => is_new || changes("parent") || changes(ABSENT),
             Goal::Grant(grant) if grant.effect == Effect::Deny => !is_new,
             Goal::Grant(grant) => !self.is_already_allowed(grant),
             Goal::Access(access) => access.role.is_some() && !self.is_already_allowed(&access.to_grant()),
@@ -34,6 +34,7 @@ impl Comparison<'_> {
             | Goal::NoCustomerMember { .. }
             | Goal::NoRole(_)
             | Goal::NoUser(_) => finding.things.iter().any(|thing| self.restricts_access(*thing)),
+            Goal::Absent { .. } => false,
             Goal::Leaver(_) | Goal::UnownedObject { .. } => true,
         }
     }

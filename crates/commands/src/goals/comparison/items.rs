@@ -5,16 +5,18 @@ use crate::{
     IssueGrant,
     goals::{
         AccessGoal, CeilingGoal, CustomerGoal, CustomerMember, Goal, GrantGoal, ItemOutcome, Membership,
-        ObjectGoal, ObjectName, RoleGoal, RoleName, UserGoal, UserRemoval,
+        ObjectGoal, ObjectName, RoleGoal, RoleName, UserGoal, UserRemoval, Withholding,
+        absence::{self, ABSENT, Stage},
         grants::{GrantDifference, is_other_share},
         leavers::Remnant,
         names::Names,
         roles::changed_members,
         users::{edited_members, stays_inactive},
+        withholding::is_account_withheld,
     },
     users::has_released_names,
 };
-use charter_events::{DisplayName, GroupId, ObjectId, QualifiedSlug, Scope, Subject, UserId};
+use charter_events::{DisplayName, GroupId, IntegrationRow, ObjectId, QualifiedSlug, Scope, Subject, UserId};
 use charter_policy::{CUSTOMER_CEILING, GrantView, ObjectView, RecentChange, UserStatus};
 use std::collections::BTreeSet;
 
@@ -97,6 +99,10 @@ impl Comparison<'_> {
                 self.removal(policy.role(names.role_id(name)).map(|role| Thing::Role(role.id)))
             }
             Goal::NoUser(removal) => self.removal(self.user_to_remove(removal)),
+            Goal::Absent { removal, withholding } => match absence::stage_of(names, removal) {
+                Stage::Kept(row) => self.absent(row, withholding),
+                Stage::Removal(removal) => self.find(&removal),
+            },
             // These two are acts, and say nothing that can be compared. So a repair never carries them out.
             Goal::Leaver(_) | Goal::UnownedObject { .. } => Finding::missing(true),
         }
@@ -107,6 +113,24 @@ impl Comparison<'_> {
         let outcome = if things.is_empty() { ItemOutcome::Unchanged } else { ItemOutcome::Removed };
         let is_outdated = things.iter().any(|thing| self.holds_anything_new(*thing));
         Finding { outcome, changed: Vec::new(), things, is_outdated }
+    }
+
+    /// An absent user or customer differs until they are shut out, and all their unstated access is withheld.
+    fn absent(&self, row: IntegrationRow, withholding: &Withholding) -> Finding {
+        let policy = self.names.policy;
+        let thing = match row {
+            IntegrationRow::User(user) => Thing::User(user),
+            IntegrationRow::Customer(home) => Thing::Object(home),
+        };
+        if absence::is_shut_out(policy, row) && withholding.remaining(policy, row, self.names.now).is_empty()
+        {
+            return Finding::existing(vec![thing], Vec::new(), || false);
+        }
+        Finding { changed: vec![ABSENT], ..self.removal([thing]) }
+    }
+
+    fn has_absence_changed(&self, row: IntegrationRow) -> bool {
+        self.names.policy.absence(row).is_some_and(|absence| absence.changed_at > self.since)
     }
 
     /// A former member differs as long as they have an object, an allow or a group in the customer's home.
@@ -155,11 +179,13 @@ impl Comparison<'_> {
             ("parent", goal.parent.is_some() && self.is_elsewhere(&home, goal.parent.as_ref())),
             ("ceiling", policy.members_of_customer(home.id).is_none()),
             ("keep_administrator", differs(goal.keeps_administrator, &policy.keeps_administrator(home.id))),
+            (ABSENT, policy.is_absent(IntegrationRow::Customer(home.id))),
         ]);
         let members = policy.members_group_of_home(home.id).map(Thing::Group);
         let things = members.into_iter().chain([Thing::Object(home.id)]).collect();
         Finding::existing(things, changed, || {
             home.changed_at > self.since
+                || self.has_absence_changed(IntegrationRow::Customer(home.id))
                 || policy.home_rule_set_at(home.id).is_some_and(|version| version > self.since)
                 || self.has_ceiling_changed(Scope::Object(home.id), CUSTOMER_CEILING)
         })
@@ -310,6 +336,8 @@ impl Comparison<'_> {
             }
         };
         let Some(account) = self.names.policy.user(user) else { return Finding::missing(true) };
+        let row = IntegrationRow::User(user);
+        let active = active.map(|active| active && !is_account_withheld(self.names.policy, row));
         let wanted = active.map(|active| if active { UserStatus::Active } else { UserStatus::Suspended });
         let mut changed = edit.as_ref().map(edited_members).unwrap_or_default();
         let is_as_wanted =
@@ -319,7 +347,9 @@ impl Comparison<'_> {
         {
             changed.push("active");
         }
-        Finding::existing(vec![Thing::User(user)], changed, || account.changed_at > self.since)
+        changed.extend(self.names.policy.is_absent(row).then_some(ABSENT));
+        let has_changed = || account.changed_at > self.since || self.has_absence_changed(row);
+        Finding::existing(vec![Thing::User(user)], changed, has_changed)
     }
 
     fn user_to_remove(&self, removal: &UserRemoval) -> Option<Thing> {

@@ -10,10 +10,10 @@ use crate::{
     allowance::{Allowance, SharedSteps, too_costly},
     batch::StagedPolicy,
     command::Decide,
-    goals::{Goal, ItemResult, names::Names, require_item_count},
+    goals::{Goal, ItemResult, names::Names, require_item_count, withholding::is_account_withheld},
     users::suspended_by_another,
 };
-use charter_events::Offset;
+use charter_events::{IntegrationRow, Offset, UserId};
 use charter_policy::{Policy, work};
 
 /// Makes each goal hold, unless Charter's side of it has changed since a version.
@@ -88,7 +88,10 @@ fn repair(
             staged.add(decided.events, ctx)?;
             let mut result = decided.items.pop().unwrap_or(ItemResult::gone(false));
             // The item has succeeded, but the difference remains.
-            result.refusal = result.stays_inactive.then(|| Box::new(suspended_by_another("an application")));
+            let awaits_confirmation =
+                |id| is_account_withheld(staged.policy(), IntegrationRow::User(UserId::new(id)));
+            let is_refused = result.stays_inactive && !result.id.is_some_and(awaits_confirmation);
+            result.refusal = is_refused.then(|| Box::new(suspended_by_another("an application")));
             Ok(result)
         }
         Err(refusal) => Ok(ItemResult::refused(refusal)),

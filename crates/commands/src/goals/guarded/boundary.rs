@@ -55,7 +55,7 @@ impl Boundary {
             }
             Goal::Ceiling(_) | Goal::NoCeiling(_) => Err(untouchable("a ceiling")),
             Goal::Customer(_) | Goal::NoCustomer(_) | Goal::Leaver(_) => Err(untouchable("a home")),
-            Goal::User { .. } | Goal::NoUser(_) => Err(untouchable("an account")),
+            Goal::User { .. } | Goal::NoUser(_) | Goal::Absent { .. } => Err(untouchable("an account")),
             Goal::UnownedObject { .. } => Err(untouchable("a creator's role")),
         }
     }

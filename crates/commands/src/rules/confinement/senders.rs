@@ -158,7 +158,7 @@ impl Sender<'_> {
     fn management(&self, command: &Command) -> Option<Result<(), Refusal>> {
         Some(match command {
             Command::ApplyCatalog(it) => self.catalog(&it.with_stored_types(self.policy)),
-            Command::StateRevision(_) => Ok(()),
+            Command::StateRevision(_) | Command::StartSync(_) => Ok(()),
             Command::DeclareHome(it) => self.below_folder(it.folder),
             Command::CreateRole(it) => self.create_role(it).and(self.home(&it.slug)),
             Command::ChangeRole(it) => {

@@ -266,7 +266,12 @@ fn deciding_event(
     let is_bookkeeping = |event: &Event| {
         matches!(
             event,
-            Event::IntegrationActed(_) | Event::IntegrationChecked(_) | Event::IntegrationResourceAdded(_)
+            Event::IntegrationActed(_)
+                | Event::IntegrationChecked(_)
+                | Event::IntegrationResourceAdded(_)
+                | Event::IntegrationRowVanished(_)
+                | Event::IntegrationRowReturned(_)
+                | Event::IntegrationRowConfirmed(_)
         )
     };
     let deciding = index.and_then(|index| command.events.get(index)).map(|(_, event)| event);

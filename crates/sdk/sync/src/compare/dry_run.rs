@@ -26,6 +26,11 @@ impl Differing {
     pub(super) fn changes(&self, member: &str) -> bool {
         self.changed.iter().any(|changed| changed == member)
     }
+
+    /// Whether the repair shuts out a user or customer whose row has vanished, or records the return of that row.
+    pub(super) fn changes_absence(&self) -> bool {
+        self.changes("absent")
+    }
 }
 
 #[derive(Debug, Default)]

@@ -23,6 +23,8 @@ pub(super) struct DeniedUsers {
     to_shut_out: BTreeMap<String, BTreeSet<String>>,
     /// By the part that has the deny's row.
     to_suspend: BTreeMap<Part, BTreeSet<String>>,
+    /// Whether a deny has no substitute, because the tables don't say whom it names, or have no users to suspend.
+    pub(super) is_incomplete: bool,
 }
 
 impl DeniedUsers {
@@ -38,6 +40,8 @@ impl DeniedUsers {
         let mut denied = Self::default();
         for deny in denies {
             let named = deny.subject().and_then(|subject| users.get(&subject)).into_iter().flatten().cloned();
+            denied.is_incomplete |=
+                named.clone().next().is_none() && !is_group_of_customer(deny, has_members);
             match deny.part() {
                 Part::Container(id) if has_members && !absent.contains(&deny.part()) => {
                     denied.to_shut_out.entry(id).or_default().extend(named);
@@ -45,7 +49,7 @@ impl DeniedUsers {
                 part if context.file().has(&Source::Users) => {
                     denied.to_suspend.entry(part).or_default().extend(named)
                 }
-                _ => {}
+                _ => denied.is_incomplete = true,
             }
         }
         Ok(denied)
@@ -103,4 +107,10 @@ impl DeniedUsers {
 
 pub(super) fn is_admission(repair: &Differing) -> bool {
     repair.item.kind == Kind::CustomerMember && !repair.item.is_removal
+}
+
+/// The tables have all members of such a group, so it may really be empty. Any other group may be the company's.
+fn is_group_of_customer(deny: &Item, has_members: bool) -> bool {
+    has_members
+        && deny.subject().is_some_and(|subject| subject.starts_with("group:") && subject.contains('/'))
 }

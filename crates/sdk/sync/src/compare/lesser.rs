@@ -1,6 +1,6 @@
 //! What can still be done after a repair was refused, so that the refusal leaves as little access as possible.
 
-use super::dry_run::Differing;
+use super::{dry_run::Differing, order::suspension};
 use crate::{
     item::{Item, Kind, text},
     names::substitute_username,
@@ -13,10 +13,32 @@ pub(super) fn lesser_repairs(refused: &Differing) -> Vec<Item> {
     match (refused.item.kind, refused.item.is_removal) {
         (Kind::Object, false) => of_object(refused),
         (Kind::User, false) => of_user(&refused.item).into_iter().collect(),
+        (Kind::User, true) if refused.changes_absence() => vec![suspension(&refused.item).item],
         (Kind::Deny, false) => of_deny(&refused.item),
         // The container may be a plain object, which was written before the tables were read.
-        (Kind::Customer, true) => vec![Item::removal(Kind::Object, &refused.item.terms())],
+        (Kind::Customer, true) if !refused.changes_absence() => {
+            vec![Item::removal(Kind::Object, &refused.item.terms())]
+        }
         _ => Vec::new(),
+    }
+}
+
+/// Whether the refusal of a repair can leave access that the tables don't give. A refused deny has a substitute of its
+/// own.
+pub(super) fn leaves_access(refused: &Differing) -> bool {
+    let item = &refused.item;
+    let is_changed = refused.outcome == Outcome::Changed;
+    match (item.kind, item.is_removal) {
+        (Kind::User | Kind::Customer | Kind::CustomerMember | Kind::GroupMember | Kind::Allow, true) => true,
+        (Kind::User, false) => refused.changes("active") && !item.is_active_user(),
+        (Kind::Allow, false) => is_changed,
+        (Kind::Object, false) => {
+            let is_private = item.terms().get("inherits") == Some(&false.into());
+            refused.changes("parent")
+                || refused.changes("owner")
+                || (is_private && (!is_changed || refused.changes("inherits")))
+        }
+        _ => false,
     }
 }
 

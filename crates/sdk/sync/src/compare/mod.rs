@@ -1,5 +1,6 @@
 //! Makes Charter equal to the tables for one job.
 
+mod absent_customers;
 mod dry_run;
 mod failed_denies;
 mod lesser;
@@ -33,6 +34,8 @@ const ROUNDS_MAX: usize = 4;
 pub(crate) struct Compared {
     pub(crate) report: Report,
     pub(crate) next: Next,
+    /// Whether Charter has refused to take away access that the tables don't give.
+    pub(crate) leaves_access: bool,
     /// The other places in which Charter has grants or groups of the job's users.
     pub(crate) places_of_users: BTreeSet<Part>,
     /// The users of a batch who are to become active. Each needs a job of their own, which brings their places along.
@@ -95,7 +98,7 @@ async fn run_round(
         compared.report.differences = findings.found.differing.into_iter().map(to_difference).collect();
         return Ok(Next::Nothing);
     };
-    repair(context, reader, job, repairs, findings, &mut compared.report).await
+    repair(context, reader, job, repairs, findings, compared).await
 }
 
 async fn repair(
@@ -104,7 +107,7 @@ async fn repair(
     job: &Job,
     mut repairs: Repairs<'_>,
     findings: Findings,
-    total: &mut Report,
+    compared: &mut Compared,
 ) -> Result<Next, Error> {
     let Findings { found, absent, is_all_new, mut has_postponed, .. } = findings;
     let mut differing = found.differing;
@@ -123,14 +126,15 @@ async fn repair(
     let denied = DeniedUsers::of(context, reader, &failed_denies, &absent).await?;
     repairs.carry_out(denied.removals(context), false).await?;
 
-    let Repaired { report, must_repeat, has_side_effects } = repairs.finish();
+    let Repaired { report, must_repeat, has_side_effects, leaves_access } = repairs.finish();
+    compared.leaves_access = leaves_access || denied.is_incomplete;
     // A refused or postponed repair may only have lacked another repair of this round.
     let may_get_further =
         report.repairs() > 0 && (has_side_effects || has_postponed || !report.faults.is_empty());
-    total.add(report);
+    compared.report.add(report);
     let users = denied.note_suspensions(context, job, !must_repeat);
     if !users.is_subset(&job.parts) {
-        total.faults.clear();
+        compared.report.faults.clear();
         return Ok(Next::Widen(Job { parts: &job.parts | &users, ..job.clone() }));
     }
     let is_finished =
@@ -146,12 +150,14 @@ fn before_widening(job: &Job, findings: &mut Findings) -> Vec<Differing> {
     let mut first: Vec<Differing> = activated.map(|it| order::suspension(&it.item)).collect();
     let is_revocation = |it: &mut Differing| {
         let is_on_moved = it.item.place.as_deref().is_some_and(|place| wider.moved.contains(place));
-        it.item.is_removal && matches!(it.item.kind, Kind::Allow | Kind::CustomerMember) && !is_on_moved
+        let ends_access = it.item.is_removal && matches!(it.item.kind, Kind::Allow | Kind::CustomerMember);
+        (ends_access && !is_on_moved) || order::is_shutting_out(&it.item)
     };
     if wider.places().ne(job.places()) {
-        let has_moves = !wider.moved.is_empty();
-        let sparing_moved = |it: Differing| order::shutting_out(&it).filter(|_| has_moves).unwrap_or(it);
-        first.extend(found.differing.extract_if(.., is_revocation).map(sparing_moved));
+        // The widened job first withholds what an absent user has, which their removal would destroy.
+        let keeps_shares = !wider.moved.is_empty() || wider.users().ne(job.users());
+        let sparing_shares = |it: Differing| order::shutting_out(&it).filter(|_| keeps_shares).unwrap_or(it);
+        first.extend(found.differing.extract_if(.., is_revocation).map(sparing_shares));
     }
     first
 }

@@ -14,6 +14,8 @@ enum Step {
     SuspendOrCreateUsers,
     Customers,
     Groups,
+    /// A user leaves the members before they leave a group that restricts them.
+    ShutOut,
     RevokeAllows,
     RemoveMembers,
     ActivateUsers,
@@ -71,6 +73,12 @@ pub(super) fn leaving_members(customer: &str, user: &str) -> Differing {
     }
 }
 
+pub(super) fn is_shutting_out(item: &Item) -> bool {
+    item.kind == Kind::GroupMember
+        && item.is_removal
+        && item.subject().is_some_and(|it| it.ends_with("/members"))
+}
+
 /// Takes out the repairs that lift a deny while another deny with the same subject or scope is still to be made. The
 /// other deny may be the same row after an edit, and Charter may refuse it. Returns whether there were such repairs.
 pub(super) fn postpone_lifts(differing: &mut Vec<Differing>) -> bool {
@@ -102,7 +110,7 @@ pub(super) fn activates_user(repair: &Differing) -> bool {
     repair.changes("active") && repair.item.is_active_user()
 }
 
-/// Returns the repair that only suspends the user of an item. It also restores a user who awaits deletion.
+/// Returns the repair that only suspends the user of an item. It also restores an absent or deleted user.
 pub(super) fn suspension(user: &Item) -> Differing {
     let item = user.with_terms(&terms_of(json!({"external_id": user.external_id(), "active": false})));
     Differing { item, outcome: Outcome::Changed, changed: Vec::new() }
@@ -116,6 +124,7 @@ fn step_of(repair: &Differing, members: Step, removals: Step) -> Step {
         (Kind::Group, false) => Step::Groups,
         (Kind::Allow, true) => Step::RevokeAllows,
         (Kind::CustomerMember, true) => removals,
+        (Kind::GroupMember, true) if is_shutting_out(&repair.item) => Step::ShutOut,
         (Kind::GroupMember, true) => Step::RemoveMembers,
         (Kind::Object, false) => Step::Objects,
         (Kind::Deny, false) => Step::Denies,
@@ -134,7 +143,7 @@ fn with_suspension(repair: Differing) -> Vec<Differing> {
     let item = &repair.item;
     let is_suspension_with_more =
         || repair.changed.len() > 1 && repair.changes("active") && !activates_user(&repair);
-    if item.kind != Kind::User || !(item.is_removal || is_suspension_with_more()) {
+    if item.kind != Kind::User || !is_suspension_with_more() {
         return vec![repair];
     }
     vec![suspension(item), repair]

@@ -56,8 +56,11 @@ async fn suspensions(context: &Context, reader: &mut Reader, ids: &[&str]) -> Re
     users.retain(|user| !user.is_active_user());
     let mut found = Found::default();
     found.state(&mut statement, &users).await?;
-    let ending = found.differing.iter().filter(|it| it.item.is_removal || it.changes("active"));
-    Ok(ending.map(|it| suspension(&it.item)).collect())
+    let ending = |it: Differing| match it.item.is_removal {
+        true => it.changes_absence().then_some(it),
+        false => it.changes("active").then(|| suspension(&it.item)),
+    };
+    Ok(found.differing.into_iter().filter_map(ending).collect())
 }
 
 async fn former_members(

@@ -2,11 +2,11 @@
 
 use super::{
     dry_run::{Differing, PAGE_ITEMS, send_valid_items},
-    lesser::lesser_repairs,
+    lesser::{leaves_access, lesser_repairs},
     order::in_order,
 };
 use crate::{
-    api::{Beginning, Statement},
+    api::Statement,
     context::Context,
     database::Lock,
     error::Error,
@@ -14,7 +14,7 @@ use crate::{
     report::{NAME_REPLACED, Outcome, Report},
     tables::InvalidRows,
 };
-use std::collections::HashMap;
+use std::collections::{HashMap, HashSet};
 
 /// What one round of repairs has done.
 #[derive(Debug, Default)]
@@ -24,6 +24,8 @@ pub(super) struct Repaired {
     pub(super) must_repeat: bool,
     /// Whether a repair may have changed more than its item, as the admission of a member does.
     pub(super) has_side_effects: bool,
+    /// Whether a refusal has left access that the tables don't give.
+    pub(super) leaves_access: bool,
 }
 
 /// A statement that repairs. It began before the tables were read, so the server leaves alone what has changed since.
@@ -37,7 +39,7 @@ impl<'a> Repairs<'a> {
     /// Returns `None` for a preview.
     pub(super) async fn begin(context: &'a Context) -> Result<Option<Self>, Error> {
         let Some(lock) = &context.lock else { return Ok(None) };
-        let statement = context.api().begin(&Beginning::default()).await?;
+        let statement = context.api().begin(&context.beginning()).await?;
         Ok(Some(Self { statement, lock, done: Repaired::default() }))
     }
 
@@ -51,9 +53,15 @@ impl<'a> Repairs<'a> {
         for page in in_order(differing, is_all_new).chunks(PAGE_ITEMS) {
             let refused = self.send(page.iter().map(|it| it.item.clone()).collect(), true).await?;
             let lesser: Vec<Item> = refused.iter().flat_map(lesser_repairs).collect();
+            let mut refused_lesser = HashSet::new();
             for page in lesser.chunks(PAGE_ITEMS) {
-                self.send(page.to_vec(), false).await?;
+                let refused = self.send(page.to_vec(), false).await?;
+                refused_lesser.extend(refused.into_iter().map(|it| it.item.json.get().to_owned()));
             }
+            let has_no_substitute = |it: &Differing| {
+                lesser_repairs(it).iter().all(|lesser| refused_lesser.contains(lesser.json.get()))
+            };
+            self.done.leaves_access |= refused.iter().any(|it| leaves_access(it) && has_no_substitute(it));
             all_refused.extend(refused.into_iter().map(|it| it.item));
         }
         Ok(all_refused)
@@ -87,7 +95,7 @@ impl<'a> Repairs<'a> {
             self.done.must_repeat |= reported.unfinished;
             match reported.not_repaired {
                 None if repair.item.kind == Kind::User => {
-                    // A user's suspension and their removal count as one repair.
+                    // A user's suspension and the rest of their item count as one repair.
                     outcomes_of_users.insert(repair.item.external_id(), repair.outcome);
                 }
                 None => {
@@ -103,7 +111,7 @@ impl<'a> Repairs<'a> {
                     self.done.report.faults.push(repair.item.fault(code, refusal.detail));
                     refused.push(repair);
                 }
-                Some(_) => {}
+                Some(_) => refused.push(repair),
             }
         }
         outcomes_of_users.into_values().for_each(|outcome| self.done.report.count(outcome));

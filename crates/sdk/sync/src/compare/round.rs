@@ -1,7 +1,9 @@
 //! One round of a job: begin the comparisons, read the tables, and find the differences.
 
 use super::{
+    absent_customers,
     dry_run::{Differing, Found},
+    failed_denies::is_admission,
     order::{activates_user, is_move, postpone_lifts},
 };
 use crate::{
@@ -10,6 +12,7 @@ use crate::{
     error::Error,
     item::{Item, Kind, Source, terms_of},
     part::{Job, Part},
+    report::Outcome,
     tables::{INVALID_ROW, Reader, Snapshot},
 };
 use futures_util::future::try_join_all;
@@ -75,14 +78,22 @@ impl<'a> Round<'a> {
             has_postponed: false,
         };
         self.compare_users(&mut snapshot, &mut findings).await?;
-        self.compare_places(&mut snapshot, &mut findings.found).await?;
+        self.compare_places(&mut snapshot, &absent, &mut findings.found).await?;
         if self.context.lock.is_some() {
             include_inactive_gainers(&snapshot.named_users, &mut findings);
         }
         self.follow_moves(reader, &absent, &mut findings).await?;
+        if self.context.file().has(&Source::Customers) {
+            let kept = self.places.iter().filter(|place| place.exists && absent.contains(&place.part));
+            kept.filter_map(|it| it.part.container())
+                .for_each(|id| absent_customers::spare(&mut findings.found, id));
+        }
+        if self.context.lock.is_some() {
+            include_absent_leavers(reader, &mut findings).await?;
+        }
         let found = &mut findings.found;
         found.differing.retain(|it| match (it.item.kind, it.item.is_removal) {
-            (Kind::Object | Kind::Customer, true) => !found.invalid.lacks_row,
+            (Kind::Object | Kind::Customer, true) => !found.invalid.lacks_row || it.changes_absence(),
             (Kind::Deny, true) => !found.invalid.lacks_deny,
             _ => true,
         });
@@ -130,7 +141,9 @@ impl<'a> Round<'a> {
         if let Some(place) = self.places.first_mut().filter(|_| self.context.lock.is_some()) {
             let mut named = Found::default();
             named.state(&mut place.statement, &snapshot.named_users).await?;
-            let differing = named.differing.iter().filter(|it| it.changed.is_empty() || it.changes("active"));
+            let concerns_access =
+                |it: &&Differing| it.changed.is_empty() || it.changes("active") || it.changes_absence();
+            let differing = named.differing.iter().filter(concerns_access);
             findings.wider.parts.extend(differing.map(|it| Part::User(it.item.external_id())));
         }
         let Some(statement) = &mut self.users else { return Ok(()) };
@@ -155,7 +168,12 @@ impl<'a> Round<'a> {
         Ok(())
     }
 
-    async fn compare_places(&mut self, snapshot: &mut Snapshot, found: &mut Found) -> Result<(), Error> {
+    async fn compare_places(
+        &mut self,
+        snapshot: &mut Snapshot,
+        absent: &BTreeSet<Part>,
+        found: &mut Found,
+    ) -> Result<(), Error> {
         let is_moved = |item: &&Item| {
             !item.is_removal && item.place.as_deref().is_some_and(|it| self.job.moved.contains(it))
         };
@@ -172,7 +190,12 @@ impl<'a> Round<'a> {
             // The container's own removal is stated last, so that it follows the removals of its content.
             let (removal, items): (Vec<Item>, Vec<Item>) =
                 content.items.into_iter().partition(|it| it.is_removal);
+            let first = found.differing.len();
             found.state(&mut place.statement, &items).await?;
+            if self.context.lock.is_some() && place.exists {
+                let restated = groups_of_admitted(found.differing.get(first..).unwrap_or_default(), &items);
+                found.differing.extend(restated);
+            }
             let mut of_removal = Found::default();
             of_removal.state(&mut place.statement, &removal).await?;
             if place.exists {
@@ -181,6 +204,10 @@ impl<'a> Round<'a> {
                 found.end(&mut place.statement).await?;
             }
             found.differing.extend(of_removal.differing);
+            if absent.contains(&place.part) {
+                let own = found.differing.iter_mut().skip(first);
+                own.for_each(|it| it.item.container = place.part.container().map(Box::from));
+            }
         }
         Ok(())
     }
@@ -215,6 +242,43 @@ impl<'a> Round<'a> {
     }
 }
 
+/// An admission clears the groups in which a user has stayed while they were shut out. So those memberships are stated
+/// with the admission, or the user would escape the denies of such a group until the next round.
+fn groups_of_admitted(differing: &[Differing], items: &[Item]) -> Vec<Differing> {
+    let admitted: BTreeSet<String> =
+        differing.iter().filter(|it| is_admission(it)).filter_map(|it| it.item.named_user()).collect();
+    if admitted.is_empty() {
+        return Vec::new();
+    }
+    let stated: BTreeSet<&str> = differing.iter().map(|it| it.item.json.get()).collect();
+    let holding =
+        items.iter().filter(|item| item.kind == Kind::GroupMember && !stated.contains(item.json.get()));
+    let restated =
+        |item: &Item| Differing { item: item.clone(), outcome: Outcome::Changed, changed: Vec::new() };
+    holding
+        .filter(|item| item.named_user().is_some_and(|user| admitted.contains(&user)))
+        .map(restated)
+        .collect()
+}
+
+/// A removed member whose own row has vanished too joins the job. Their removal would otherwise destroy the access that
+/// is to be withheld.
+async fn include_absent_leavers(reader: &mut Reader, findings: &mut Findings) -> Result<(), Error> {
+    let removals = findings
+        .found
+        .differing
+        .iter()
+        .filter(|it| it.item.kind == Kind::CustomerMember && it.item.is_removal);
+    let mut leavers: Vec<String> = removals.filter_map(|it| it.item.named_user()).collect();
+    leavers.retain(|id| !findings.wider.parts.contains(&Part::User(id.clone())));
+    if !leavers.is_empty() {
+        let users = reader.read_users(&leavers.iter().map(String::as_str).collect::<Vec<_>>()).await?;
+        let absent = users.items.iter().filter(|user| user.is_removal);
+        findings.wider.parts.extend(absent.map(|user| Part::User(user.external_id())));
+    }
+    Ok(())
+}
+
 /// Removes no deny from an object that a deny's row in another container names, and reports that row.
 async fn keep_misplaced_denies(reader: &mut Reader, found: &mut Found) -> Result<(), Error> {
     let is_lift = |item: &Item| item.kind == Kind::Deny && item.is_removal;
@@ -241,7 +305,7 @@ fn include_inactive_gainers(named_users: &[Item], findings: &mut Findings) {
 
 pub(super) fn dry_run(context: &Context) -> Beginning<'_> {
     let split_by = context.file().container_type.as_deref();
-    Beginning { split_by, dry_run: true, allow_empty: true, ..Beginning::default() }
+    Beginning { split_by, dry_run: true, allow_empty: true, ..context.beginning() }
 }
 
 async fn begin_place<'a>(context: &'a Context, part: &Part) -> Result<OfPlace<'a>, Error> {

@@ -14,9 +14,11 @@ const PATIENCE: Patience =
     Patience { for_statement: Duration::from_secs(10), for_lock: Duration::from_secs(5) };
 
 /// With these settings, the database frees the locks of a copy that is paused, or whose machine has vanished. The
-/// connection has a session of its own, because a pool was refused before.
+/// connection has a session of its own, because a pool was refused before. Its commits are durable, because a
+/// counter that a crash has lost would make the database look restored.
 const SETTINGS_IN_POSTGRES: &str = "SET tcp_keepalives_idle = 10; SET tcp_keepalives_interval = 5; \
     SET tcp_keepalives_count = 3; SET row_security = off; SET default_transaction_isolation = 'read committed'; \
+    SELECT set_config('synchronous_commit', 'on', false) WHERE current_setting('synchronous_commit') = 'off'; \
     SELECT set_config(name, '15s', false) FROM pg_catalog.pg_settings WHERE name = 'idle_session_timeout'";
 const SETTINGS_IN_MYSQL: &str = "SET SESSION wait_timeout = 15";
 
@@ -48,7 +50,11 @@ struct NamedLock {
 
 impl Lock {
     /// Connects, without taking the locks yet. `application` is an id that no other installation has.
-    pub(crate) async fn connect(address: &Address, marks: &str, application: &str) -> Result<Self, Error> {
+    pub(crate) async fn connect(
+        address: &Address,
+        marks: &str,
+        application: uuid::Uuid,
+    ) -> Result<Self, Error> {
         let mut connection = Connection::open(address, PATIENCE).await?;
         connection.require_own_session(address).await?;
         connection.require_primary_after("").await?;

@@ -1,6 +1,7 @@
 //! Connections to PostgreSQL, MySQL and SQLite, behind one interface in which every value is text.
 
 mod address;
+mod counter_table;
 mod dialect;
 mod lock;
 mod servers;
@@ -8,6 +9,7 @@ mod snapshot;
 mod sqlite;
 
 pub use address::Address;
+pub(crate) use counter_table::{CounterRow, counter_table, create_counter_table};
 pub(crate) use dialect::{Dialect, KeyForm};
 pub(crate) use lock::{Holder, Lock};
 
@@ -131,6 +133,18 @@ impl Connection {
 
     pub(crate) async fn execute(&mut self, sql: &str) -> Result<(), Failure> {
         self.for_each_row(sql, &mut drop).await
+    }
+
+    /// Runs statements in one transaction. After a failure, the connection must not be used again.
+    pub(crate) async fn transaction(&mut self, statements: &[String]) -> Result<(), Failure> {
+        if self.dialect() != Dialect::Sqlite {
+            return self.execute(&format!("START TRANSACTION; {}; COMMIT", statements.join("; "))).await;
+        }
+        self.execute("BEGIN IMMEDIATE").await?;
+        for statement in statements {
+            self.execute(statement).await?;
+        }
+        self.execute("COMMIT").await
     }
 
     /// Returns all rows of a small result, with NULL as `None`.

@@ -1,13 +1,15 @@
 //! Keeps Charter equal to the tables for as long as the program runs.
 
+mod currency;
 mod faults;
 mod leader;
 mod passes;
-mod restores;
+mod reports;
 mod seen_marks;
 
 use crate::{
     context::{Context, Settings},
+    counter,
     database::{Holder, Lock, Patience},
     error::Error,
     health::{self, Sign},
@@ -31,7 +33,8 @@ const PATIENCE: Patience =
 /// Follows the marks, and compares everything at the start and at the file's interval. It waits through every outage.
 ///
 /// # Errors
-/// For a mistake in the file that shows before the first comparison, and for a token that is refused twice in a row.
+/// For a mistake in the file or a wrong database that shows before the first comparison, and for a token that is
+/// refused twice in a row.
 pub async fn follow(settings: Settings) -> Result<Infallible, Error> {
     let mut follower = Follower {
         settings,
@@ -43,7 +46,7 @@ pub async fn follow(settings: Settings) -> Result<Infallible, Error> {
     loop {
         let Err(error) = follower.lead().await;
         metrics::set_leader(false);
-        if !follower.has_started && matches!(error, Error::File(_)) {
+        if !follower.has_started && matches!(error, Error::File(_) | Error::OtherDatabase) {
             return Err(error);
         }
         if was_token_refused && error.is_of_token() {
@@ -70,8 +73,10 @@ impl Follower {
     async fn lead(&mut self) -> Result<Infallible, Error> {
         let settings = self.settings.clone();
         let folder = settings.check_with_server().await?;
-        let lock = Arc::new(settings.connect_lock().await?);
-        let context = Arc::new(Context::new(settings, folder, Some(Arc::clone(&lock)), PATIENCE));
+        let application = settings.api.service_id().await?;
+        let lock = Arc::new(settings.connect_lock(application).await?);
+        let context =
+            Arc::new(Context::new(settings, folder, application, Some(Arc::clone(&lock)), PATIENCE));
         let marks = Marks { lock: &lock, file: context.file() };
         marks.create_if_missing().await?;
         let interrupted = std::mem::take(&mut self.interrupted);
@@ -82,14 +87,12 @@ impl Follower {
             self.check_file(&context, &lock).await?;
         }
         wait_for(&lock, &context).await?;
+        let state = counter::begin(&context, &lock).await?;
         self.has_started = true;
         tracing::info!("this copy has the lock in the database, and follows the marks");
         metrics::set_leader(true);
-        let mut leader = Leader::new(Arc::clone(&context), lock, context.connect().await?);
-        let Err(error) = tokio::select! {
-            ended = leader.run() => ended,
-            ended = restores::watch(&context) => ended,
-        };
+        let mut leader = Leader::new(Arc::clone(&context), lock, context.connect().await?, state);
+        let Err(error) = leader.run().await;
         self.interrupted = leader.into_interrupted();
         Err(error)
     }

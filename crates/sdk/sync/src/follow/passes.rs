@@ -1,6 +1,6 @@
 //! When the next whole pass is due, and what the running pass is for.
 
-use crate::metrics;
+use crate::{metrics, schedule::Age};
 use std::time::{Duration, Instant};
 
 /// How long a pass waits after a failed beginning, and the least time between two passes that were asked for.
@@ -25,6 +25,12 @@ pub(super) struct Passes {
     /// The marks that only a pass takes care of, for the next pass and for the running pass.
     marks_for_next: Vec<i64>,
     marks_for_running: Vec<i64>,
+    /// Since when Charter may lack a change that only the next pass finds, or only the running pass.
+    owed_by_next: Option<Age>,
+    owed_by_running: Option<Age>,
+    /// The counter at the beginning of the running pass, and of the last pass that has ended.
+    running_from: Option<u64>,
+    ended_from: Option<u64>,
 }
 
 impl Passes {
@@ -37,12 +43,34 @@ impl Passes {
             has_failed: false,
             marks_for_next: Vec::new(),
             marks_for_running: Vec::new(),
+            owed_by_next: None,
+            owed_by_running: None,
+            running_from: None,
+            ended_from: None,
         }
     }
 
-    pub(super) fn ask(&mut self, mark: Option<i64>) {
+    pub(super) const fn ask(&mut self) {
         self.is_asked_for = true;
+    }
+
+    /// Asks for a pass without which Charter is not current.
+    pub(super) fn require(&mut self, age: Age, mark: Option<i64>) {
+        self.ask();
+        self.owed_by_next = Some(self.owed_by_next.map_or(age, |earlier| earlier.oldest(age)));
         self.marks_for_next.extend(mark);
+    }
+
+    pub(super) fn owed(&self) -> impl Iterator<Item = Age> {
+        self.owed_by_running.into_iter().chain(self.owed_by_next)
+    }
+
+    pub(super) const fn owed_by_running(&self) -> Option<Age> {
+        self.owed_by_running
+    }
+
+    pub(super) const fn ended_from(&self) -> Option<u64> {
+        self.ended_from
     }
 
     pub(super) fn is_due(&self) -> bool {
@@ -59,7 +87,10 @@ impl Passes {
         self.is_running() && !self.was_asked_for && !self.is_asked_for
     }
 
-    pub(super) fn begin_survey(&mut self) {
+    pub(super) fn begin_survey(&mut self, counter: Option<u64>) {
+        self.running_from = counter;
+        self.owed_by_running = self.owed().reduce(Age::oldest);
+        self.owed_by_next = None;
         self.state = State::Surveying;
         self.began_at = Instant::now();
         self.was_asked_for = std::mem::take(&mut self.is_asked_for);
@@ -90,6 +121,8 @@ impl Passes {
             metrics::note_pass();
         }
         self.state = State::Due(self.began_at + every);
+        self.owed_by_running = None;
+        self.ended_from = self.running_from;
         std::mem::take(&mut self.marks_for_running)
     }
 }

@@ -1,11 +1,39 @@
 //! The parts that have marks and no task yet, ordered by their oldest and by their newest mark.
 
 use crate::part::Part;
+use charter_events::Timestamp;
 use std::{
     collections::{BTreeMap, BTreeSet},
     sync::Arc,
     time::Instant,
 };
+
+/// For how long a part has waited.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Age {
+    pub(crate) seen_at: Instant,
+    /// The earliest time at which a mark can have been committed, by the server's clock.
+    pub(crate) since: Timestamp,
+    /// Whether a mark was there before this copy got the lock.
+    pub(crate) is_from_earlier_run: bool,
+    /// Whether a comparison has left a mark waiting.
+    pub(crate) has_failed: bool,
+}
+
+impl Age {
+    pub(crate) fn since(since: Timestamp) -> Self {
+        Self { seen_at: Instant::now(), since, is_from_earlier_run: false, has_failed: false }
+    }
+
+    pub(crate) fn oldest(self, other: Self) -> Self {
+        Self {
+            seen_at: self.seen_at.min(other.seen_at),
+            since: self.since.min(other.since),
+            is_from_earlier_run: self.is_from_earlier_run || other.is_from_earlier_run,
+            has_failed: self.has_failed || other.has_failed,
+        }
+    }
+}
 
 /// The marks that wait for the comparison of one part.
 #[derive(Debug)]
@@ -14,23 +42,32 @@ pub(crate) struct Waiting {
     shares: Vec<Arc<Vec<i64>>>,
     first_id: i64,
     last_id: i64,
-    pub(crate) seen_at: Instant,
+    pub(crate) age: Age,
 }
 
 impl Waiting {
-    pub(crate) fn of_mark(id: i64, seen_at: Instant) -> Self {
-        Self { shares: vec![Arc::new(vec![id])], first_id: id, last_id: id, seen_at }
+    pub(crate) fn of_mark(id: i64, age: Age) -> Self {
+        Self { shares: vec![Arc::new(vec![id])], first_id: id, last_id: id, age }
+    }
+
+    /// Stands for a difference that a pass has found and could not repair.
+    pub(crate) const fn without_mark(age: Age) -> Self {
+        Self { shares: Vec::new(), first_id: 0, last_id: 0, age }
+    }
+
+    pub(crate) fn ids(&self) -> impl Iterator<Item = i64> {
+        self.shares.iter().flat_map(|ids| ids.iter().copied())
     }
 
     /// Lets several parts wait for the same ids.
-    pub(crate) fn shared(ids: Vec<i64>, seen_at: Instant) -> impl Iterator<Item = Self> {
+    pub(crate) fn shared(ids: Vec<i64>, age: Age) -> impl Iterator<Item = Self> {
         let first_id = ids.iter().copied().min().unwrap_or_default();
         let ids = Arc::new(ids);
         std::iter::repeat_with(move || Self {
             shares: vec![Arc::clone(&ids)],
             first_id,
             last_id: first_id,
-            seen_at,
+            age,
         })
     }
 
@@ -38,7 +75,7 @@ impl Waiting {
         self.shares.extend(other.shares);
         self.first_id = self.first_id.min(other.first_id);
         self.last_id = self.last_id.max(other.last_id);
-        self.seen_at = self.seen_at.min(other.seen_at);
+        self.age = self.age.oldest(other.age);
     }
 
     /// Returns the ids for which no other part waits.
@@ -69,6 +106,10 @@ impl Backlog {
         self.by_first.insert((waiting.first_id, part.clone()));
         self.by_last.insert((waiting.last_id, part.clone()));
         self.waiting.insert(part, waiting);
+    }
+
+    pub(super) fn all(&self) -> &BTreeMap<Part, Waiting> {
+        &self.waiting
     }
 
     pub(super) fn has(&self, part: &Part) -> bool {

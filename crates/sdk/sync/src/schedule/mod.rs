@@ -7,7 +7,7 @@ mod backlog;
 #[cfg(test)]
 mod tests;
 
-pub(crate) use backlog::Waiting;
+pub(crate) use backlog::{Age, Waiting};
 
 use crate::part::{Job, Part};
 use backlog::{Backlog, End};
@@ -59,6 +59,15 @@ impl Task {
     }
 }
 
+/// A part whose marks are not in effect yet.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Pending<'a> {
+    pub(crate) part: &'a Part,
+    pub(crate) age: Age,
+    /// When the part's job began, if it is running.
+    pub(crate) started_at: Option<Instant>,
+}
+
 #[derive(Debug, Default)]
 pub(crate) struct Schedule {
     users: Backlog,
@@ -71,6 +80,9 @@ pub(crate) struct Schedule {
     phases: VecDeque<Vec<Job>>,
     delayed: Vec<(Instant, Task)>,
     running: BTreeSet<Part>,
+    /// The marks of the running tasks, with the time at which each task began.
+    running_marks: BTreeMap<Part, (Age, Option<Instant>)>,
+    woken_at: Option<Instant>,
     running_unmarked: usize,
     /// How many tasks without a mark may run at once. The other workers stay free for marks.
     unmarked_at_once: usize,
@@ -130,6 +142,7 @@ impl Schedule {
 
     /// Lets the delayed tasks start whose time has come.
     pub(crate) fn wake(&mut self, now: Instant) {
+        self.woken_at = Some(now);
         let due: Vec<Task> =
             self.delayed.extract_if(.., |(at, _)| *at <= now).map(|(_, task)| task).collect();
         due.into_iter().for_each(|task| self.push_back(task));
@@ -145,6 +158,8 @@ impl Schedule {
             Lane::Users | Lane::Newest => self.take_marks(End::Newest, lane),
         }?;
         self.running.extend(task.job.parts.iter().cloned());
+        self.running_marks
+            .extend(task.marks.iter().map(|(part, it)| (part.clone(), (it.age, self.woken_at))));
         Some(task)
     }
 
@@ -190,7 +205,19 @@ impl Schedule {
 
     pub(crate) fn finish(&mut self, task: &Task) {
         self.running.retain(|part| !task.job.parts.contains(part));
+        task.marks.keys().for_each(|part| _ = self.running_marks.remove(part));
         self.running_unmarked -= usize::from(!task.is_marked());
+    }
+
+    pub(crate) fn pending(&self) -> impl Iterator<Item = Pending<'_>> {
+        let tasks = self.marked.iter().chain(self.delayed.iter().map(|(_, task)| task));
+        let waiting = [self.users.all(), self.places.all()].into_iter().chain(tasks.map(|task| &task.marks));
+        let waiting = waiting.flatten().map(|(part, it)| Pending { part, age: it.age, started_at: None });
+        waiting.chain(self.running_marks.iter().map(|(part, &(age, started_at))| Pending {
+            part,
+            age,
+            started_at,
+        }))
     }
 
     pub(crate) const fn running(&self) -> &BTreeSet<Part> {

@@ -1,6 +1,7 @@
 //! The order in which the schedule starts jobs.
 
 use super::{Lane::*, *};
+use charter_events::Timestamp;
 use std::time::Duration;
 
 fn container(id: &str) -> Part {
@@ -12,7 +13,7 @@ fn job(containers: &[&str]) -> Job {
 }
 
 fn mark(schedule: &mut Schedule, id: i64, part: Part) {
-    schedule.add_marks(part, Waiting::of_mark(id, Instant::now()));
+    schedule.add_marks(part, Waiting::of_mark(id, Age::since(Timestamp::MIN)));
 }
 
 #[test]
@@ -48,7 +49,7 @@ fn newest_marks_pass_a_backlog_and_users_are_compared_in_batches() {
 
 #[test]
 fn shared_ids_are_released_with_their_last_part() {
-    let parts: Vec<Waiting> = Waiting::shared(vec![1, 2], Instant::now()).take(2).collect();
+    let parts: Vec<Waiting> = Waiting::shared(vec![1, 2], Age::since(Timestamp::MIN)).take(2).collect();
     let released: Vec<Vec<i64>> = parts.into_iter().map(|waiting| waiting.release().collect()).collect();
     assert_eq!(released, [vec![], vec![1, 2]]);
 }

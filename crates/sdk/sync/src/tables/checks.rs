@@ -1,61 +1,19 @@
 //! Has the database describe the file's queries, and compares the tables that they read with the file's list.
 
 use super::{Reader, prepared::Prepared};
-use crate::{
-    database::{Dialect, Failure},
-    error::Error,
-    file::Query,
-};
+use crate::{database::Dialect, error::Error, file::Query, item::Source};
 use std::{
-    collections::BTreeMap,
-    sync::{Arc, Mutex, PoisonError},
+    sync::Arc,
     time::{Duration, Instant},
 };
 
 /// A migration may change the type of a column, which decides how the column's ids are looked up.
 const DESCRIPTION_LASTS: Duration = Duration::from_secs(60);
-/// How long a query that has found its table locked fails without being sent.
-const LOCK_LASTS: Duration = Duration::from_secs(1);
 
 /// The tables that the transaction has read. A partition gets the triggers of its table.
 const READ_IN_POSTGRES: &str = "SELECT c.oid::regclass::text FROM pg_catalog.pg_locks l \
     JOIN pg_catalog.pg_class c ON c.oid = l.relation WHERE l.pid = pg_catalog.pg_backend_pid() \
     AND c.oid >= 16384 AND c.relkind IN ('r', 'p', 'm', 'f') AND NOT c.relispartition";
-
-/// When each query has last found its table locked. All connections share this, so that jobs don't each wait again.
-#[derive(Clone, Default)]
-pub(crate) struct LockedQueries(Arc<Mutex<BTreeMap<Arc<str>, Instant>>>);
-
-impl LockedQueries {
-    /// Returns the error for a failure of a query. `refused` makes the error for a refusal by the database.
-    pub(super) fn error_of(
-        &self,
-        query: &Query,
-        failure: Failure,
-        refused: fn(String, String) -> Error,
-    ) -> Error {
-        match failure {
-            Failure::Statement(cause) => refused(query.name.to_string(), cause),
-            Failure::Connection(cause) => Error::Database(cause),
-            Failure::Locked(_) => {
-                self.0
-                    .lock()
-                    .unwrap_or_else(PoisonError::into_inner)
-                    .insert(Arc::clone(&query.name), Instant::now());
-                Error::TableLocked { query: query.name.to_string() }
-            }
-        }
-    }
-
-    fn require_free(&self, query: &Query) -> Result<(), Error> {
-        match self.0.lock().unwrap_or_else(PoisonError::into_inner).get(&query.name) {
-            Some(at) if at.elapsed() < LOCK_LASTS => {
-                Err(Error::TableLocked { query: query.name.to_string() })
-            }
-            _ => Ok(()),
-        }
-    }
-}
 
 impl Reader {
     /// Requires that every query works, and that the file's list of tables is complete if it has one.
@@ -88,12 +46,12 @@ impl Reader {
             if !is_needed(query) {
                 continue;
             }
-            session.locked.require_free(query)?;
+            session.reading.require_free(query)?;
             if prepared.is_some() {
                 continue;
             }
             let refused = |failure| {
-                session.locked.error_of(query, failure, |query, cause| Error::InvalidQuery { query, cause })
+                session.reading.error_of(query, failure, |query, cause| Error::InvalidQuery { query, cause })
             };
             let connection = &mut session.connection;
             connection.begin_snapshot().await?;
@@ -102,6 +60,11 @@ impl Reader {
             // Only a query can stand inside another statement, so this refuses a statement that writes.
             connection.columns(&described.select_all()).await.map_err(refused)?;
             connection.abandon_snapshot().await?;
+            if let Source::Objects(object_type) = &query.source
+                && described.has_column("owner")
+            {
+                session.reading.note_owners(object_type);
+            }
             *prepared = Some(described);
         }
         Ok(())

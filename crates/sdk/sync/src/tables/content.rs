@@ -82,7 +82,7 @@ impl Content {
             query,
             description: format!("the container `{}`", container.escape_debug()),
             code: INVALID_ROW.to_owned(),
-            detail: "rows name this container, and no row describes it: they give no access, and a deny among them suspends its users".to_owned(),
+            detail: "rows name this container, and no row describes it: they give no access. Unless Charter has this customer, a deny among them suspends its users".to_owned(),
         }
         };
         let mut failed_denies = std::mem::take(&mut self.invalid.failed_denies);

@@ -7,14 +7,15 @@ mod contradictions;
 mod misplaced_denies;
 mod overview;
 mod prepared;
+mod reading;
 mod removals;
 mod rows;
 mod session;
 mod stray_denies;
 mod values;
 
-pub(crate) use checks::LockedQueries;
 pub(crate) use content::{Content, InvalidRows};
+pub(crate) use reading::Reading;
 pub(crate) use rows::INVALID_ROW;
 
 use crate::{
@@ -57,10 +58,10 @@ impl Reader {
         connection: Connection,
         file: &Arc<Queries>,
         folder: &str,
-        locked: LockedQueries,
+        reading: Arc<Reading>,
     ) -> Self {
         Self {
-            session: Session { connection, file: Arc::clone(file), folder: folder.to_owned(), locked },
+            session: Session { connection, file: Arc::clone(file), folder: folder.to_owned(), reading },
             queries: file.all.iter().map(|_| None).collect(),
             described_at: Instant::now(),
         }
@@ -182,11 +183,15 @@ impl Reader {
         Ok(content)
     }
 
-    /// Begins a snapshot, and requires that the database is not empty. An empty database is more likely the wrong
-    /// database, or is being restored, than the end of all access.
+    /// Begins a snapshot, and requires that the database is the right one and is not empty. An empty table is more
+    /// likely being restored than the end of all access.
     async fn begin(&mut self) -> Result<(), Error> {
         let session = &mut self.session;
+        let counter = session.reading.expected_counter();
         session.connection.begin_snapshot().await?;
+        if let Some(counter) = counter {
+            session.reading.counter_row.require(&mut session.connection, counter).await?;
+        }
         let file = &session.file;
         let witness =
             if file.has(&Source::Users) { Some(Source::Users) } else { file.source_of_containers() };

@@ -1,7 +1,7 @@
 //! Runs the file's queries on one connection.
 
 use super::{
-    LockedQueries,
+    Reading,
     prepared::{CONTAINER, EXTERNAL_ID, GROUP, Prepared, SCOPE},
     rows::{self, Row},
 };
@@ -23,7 +23,7 @@ pub(super) struct Session {
     pub(super) file: Arc<Queries>,
     /// The application's folder, as `folder:<id>`.
     pub(super) folder: String,
-    pub(super) locked: LockedQueries,
+    pub(super) reading: Arc<Reading>,
 }
 
 impl Session {
@@ -35,7 +35,7 @@ impl Session {
     ) -> Result<(), Error> {
         let result = self.connection.for_each_row(sql, each).await;
         result.map_err(|failure| {
-            self.locked.error_of(&prepared.query, failure, |query, cause| Error::Query { query, cause })
+            self.reading.error_of(&prepared.query, failure, |query, cause| Error::Query { query, cause })
         })
     }
 

@@ -4,7 +4,7 @@
 mod statements;
 
 use crate::{
-    database::{Connection, Dialect, Failure, Patience},
+    database::{Connection, Dialect, Failure, Patience, counter_table, create_counter_table},
     error::Error,
     file::{CheckedFile, Queries},
 };
@@ -19,19 +19,19 @@ fn writers(file: &Queries, dialect: Dialect) -> impl Iterator<Item = Writer<'_>>
     file.tables.iter().map(move |table| Writer { dialect, file, table })
 }
 
-/// Returns the statements that create the table of marks and the triggers. With a role, they also give that role the
-/// rights that the command needs.
+/// Returns the statements that create the command's two tables and the triggers. With a role, they also give that role
+/// the rights that the command needs.
 pub fn trigger_statements(checked: &CheckedFile, role: Option<&str>) -> Result<Vec<String>, Error> {
     let file = &*checked.queries;
     let dialect = checked.database.dialect();
-    if file.tables.is_empty() {
+    if file.tables.is_empty() && role.is_none() {
         return Err(Error::File(
             "the file lists no table in `tables`, so there is no trigger to install".to_owned(),
         ));
     }
     let with_triggers = || writers(file, dialect).filter(|writer| writer.table.has_triggers);
     let mut statements: Vec<String> = with_triggers().map(|writer| writer.check_of_names()).collect();
-    statements.push(dialect.create_marks(&file.marks));
+    statements.extend([dialect.create_marks(&file.marks), create_counter_table(&file.marks)]);
     statements.extend(with_triggers().flat_map(|writer| writer.creation()));
     if let Some(role) = role {
         statements.extend(rights(file, dialect, role)?);
@@ -55,6 +55,7 @@ fn rights(file: &Queries, dialect: Dialect, role: &str) -> Result<Vec<String>, E
     let grant = |writer: Writer<'_>| format!("GRANT {on_tables} ON {} TO {role}", writer.quoted_table());
     let mut statements: Vec<String> = writers(file, dialect).map(grant).collect();
     statements.push(format!("GRANT SELECT, INSERT, DELETE ON {marks} TO {role}"));
+    statements.push(format!("GRANT SELECT, INSERT, UPDATE ON {} TO {role}", counter_table(marks)));
     if dialect == Dialect::Postgres {
         statements.push(format!("GRANT USAGE ON SEQUENCE {marks}_id_seq TO {role}"));
     }

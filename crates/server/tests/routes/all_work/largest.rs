@@ -74,6 +74,7 @@ impl Resources {
                 list(20, |number| json!({"name": format!("type{number}"), "actions": actions}))
             }
             (_, "parent_types") => list(100, |_| json!("folder")),
+            ("/sync/confirmations", "ids") => repeated(1_000),
             // Only an application has roles. The tests of catalog files send the longest list.
             ("/catalog/{namespace}", "roles") => return None,
             // This list only shortens what is copied from a colleague.

@@ -116,7 +116,8 @@ deeds! {
     _ "a node" [StartDeploy RecordSwitch];
     _ "a cluster" [ReportDirectEscalation ConfirmEscalationEnd LinkCluster];
     _ "a webhook" [RecordNotified];
-    _ "an application" [RemoveIntegration StateRevision ApplyGuardedChanges RepairDifferences RenewToken];
+    _ "an application" [RemoveIntegration StateRevision ApplyGuardedChanges RepairDifferences RenewToken
+        StartSync ConfirmRows];
     _ "an identity provider" [ConfirmIdentity];
     _ "the successor of an administrator" [AcceptAccounts KeepToken];
     _ "a user with a second factor or a browser" [AddFactor RemoveFactors EndSession];

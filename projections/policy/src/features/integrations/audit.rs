@@ -4,7 +4,9 @@ use crate::{
     Policy,
     features::description::{Activity, AuditDetails, Operation, Target},
 };
-use charter_events::{GroupId, IntegrationCounts, IntegrationEvent, IntegrationResource, UserId};
+use charter_events::{
+    GroupId, IntegrationCounts, IntegrationEvent, IntegrationResource, IntegrationRow, UserId,
+};
 use serde_json::{Value, json};
 
 pub(super) fn details(before: &Policy, event: IntegrationEvent<'_>) -> AuditDetails {
@@ -37,13 +39,35 @@ pub(super) fn details(before: &Policy, event: IntegrationEvent<'_>) -> AuditDeta
         }
         IntegrationEvent::RemovalStarted(_) => saying("began to remove"),
         IntegrationEvent::Removed(_) => saying("removed"),
+        IntegrationEvent::SyncStarted(_) => saying("began to follow the tables of"),
+        IntegrationEvent::MaxAgeChanged(e) => saying("changed the maximum age of")
+            .optional_old_value("max_age_seconds", Some(before.sync_settings(e.integration).max_age_seconds))
+            .new_value("max_age_seconds", e.seconds),
+        IntegrationEvent::RowVanished(e) => about_row(e.row, saying("lost a row in the tables of")),
+        IntegrationEvent::AccessWithheld(e) => about_row(e.row, saying("had access withheld for a row of")),
+        IntegrationEvent::RowReturned(e) => about_row(e.row, saying("got a row back in the tables of")),
+        IntegrationEvent::RowConfirmed(e) => about_row(e.row, saying("had a returned row confirmed by")),
+    }
+}
+
+fn about_row(row: IntegrationRow, details: AuditDetails) -> AuditDetails {
+    match row {
+        IntegrationRow::User(user) => AuditDetails { user: Some(user), ..details },
+        IntegrationRow::Customer(home) => AuditDetails { object: Some(home), ..details },
     }
 }
 
 pub(super) fn operation(before: &Policy, event: IntegrationEvent<'_>) -> Operation {
     let activity = match event {
         IntegrationEvent::Created(_) => Activity::Create,
-        IntegrationEvent::Changed(_) | IntegrationEvent::ResourceAdded(_) => Activity::Update,
+        IntegrationEvent::Changed(_)
+        | IntegrationEvent::ResourceAdded(_)
+        | IntegrationEvent::SyncStarted(_)
+        | IntegrationEvent::MaxAgeChanged(_)
+        | IntegrationEvent::RowVanished(_)
+        | IntegrationEvent::AccessWithheld(_)
+        | IntegrationEvent::RowReturned(_)
+        | IntegrationEvent::RowConfirmed(_) => Activity::Update,
         IntegrationEvent::Acted(_) => Activity::Other("Act For User"),
         IntegrationEvent::Checked(_) => Activity::Other("Pass Check"),
         IntegrationEvent::RemovalStarted(_) => Activity::Other("Start Removal"),
@@ -65,6 +89,12 @@ const fn service(event: IntegrationEvent<'_>) -> UserId {
         IntegrationEvent::Checked(e) => e.integration,
         IntegrationEvent::RemovalStarted(e) => e.integration,
         IntegrationEvent::Removed(e) => e.integration,
+        IntegrationEvent::SyncStarted(e) => e.integration,
+        IntegrationEvent::MaxAgeChanged(e) => e.integration,
+        IntegrationEvent::RowVanished(e) => e.integration,
+        IntegrationEvent::AccessWithheld(e) => e.integration,
+        IntegrationEvent::RowReturned(e) => e.integration,
+        IntegrationEvent::RowConfirmed(e) => e.integration,
     }
 }
 

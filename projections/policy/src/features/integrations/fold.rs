@@ -1,10 +1,10 @@
 //! Applies the events of integrations.
 
-use super::{Integration, Integrations};
+use super::{Integration, Integrations, sync::AbsenceChange};
 use crate::{FoldError, features::feature::FoldContext};
 use charter_events::{
     IntegrationCounts, IntegrationCreated, IntegrationEvent, IntegrationResource, IntegrationResourceAdded,
-    UserId,
+    IntegrationRow, UserId,
 };
 use imbl::OrdMap;
 
@@ -43,9 +43,41 @@ impl Integrations {
                 self.users.insert(e.integration, e.integration);
                 forget(&mut self.groups, e.integration);
                 forget(&mut self.roles, e.integration);
+                self.syncs.remove(&e.integration);
+            }
+            IntegrationEvent::SyncStarted(e) => {
+                self.existing(e.integration, context)?;
+                self.syncs.entry(e.integration).or_default().start = Some((offset, context.meta.recorded_at));
+            }
+            IntegrationEvent::MaxAgeChanged(e) => {
+                self.existing(e.integration, context)?.changed_at = offset;
+                self.syncs.entry(e.integration).or_default().max_age_seconds = e.seconds;
+            }
+            IntegrationEvent::RowVanished(e) => {
+                self.existing(e.integration, context)?;
+                self.row_vanished(e.integration, e.row, context.meta);
+            }
+            IntegrationEvent::AccessWithheld(e) => {
+                self.absence_changed(e.row, AbsenceChange::Withhold(&e.access), context)?;
+            }
+            IntegrationEvent::RowReturned(e) => {
+                self.absence_changed(e.row, AbsenceChange::Return, context)?
+            }
+            IntegrationEvent::RowConfirmed(e) => {
+                self.absence_changed(e.row, AbsenceChange::Settle(e.settled), context)?;
             }
         }
         Ok(())
+    }
+
+    fn absence_changed(
+        &mut self,
+        row: IntegrationRow,
+        change: AbsenceChange<'_>,
+        context: FoldContext<'_>,
+    ) -> FoldResult {
+        let changed = self.change_absence(row, context.meta, change);
+        changed.ok_or_else(|| context.missing("vanished row", &format_args!("{row:?}")))
     }
 
     fn created(&mut self, e: &IntegrationCreated, context: FoldContext<'_>) -> FoldResult {

@@ -4,9 +4,11 @@
 mod audit;
 mod fold;
 mod integration;
+mod sync;
 mod usage;
 
 pub use integration::{FOLDER_PERMISSIONS, Integration};
+pub use sync::{Absence, DEFAULT_MAX_AGE_SECONDS, SyncSettings};
 
 use super::{
     AuditDetails, Operation, UndoAdvice,
@@ -14,7 +16,8 @@ use super::{
 };
 use crate::{FoldError, PermissionView, Policy, digest::writer::DigestWriter};
 use charter_events::{
-    GroupId, IntegrationEvent, ObjectId, ObjectType, Offset, RoleId, Scope, Subject, UserId, names::ANY_TYPE,
+    GroupId, IntegrationEvent, IntegrationRow, ObjectId, ObjectType, Offset, RoleId, Scope, Subject, UserId,
+    names::ANY_TYPE,
 };
 use imbl::OrdMap;
 use serde::{Deserialize, Serialize};
@@ -37,6 +40,10 @@ pub(super) struct Integrations {
     deny_counts: OrdMap<UserId, u64>,
     /// The first event of the last command that was sent for a user, and the integration that sent it.
     last_act: Option<(Offset, UserId)>,
+    #[serde(with = "as_entries")]
+    syncs: OrdMap<UserId, SyncSettings>,
+    #[serde(with = "as_entries")]
+    absences: OrdMap<IntegrationRow, Absence>,
 }
 
 impl Feature for Integrations {
@@ -60,6 +67,7 @@ impl Feature for Integrations {
             digest.tagged("resource of an integration", id);
             digest.id(service.as_uuid());
         }
+        self.digest_sync(digest);
     }
 
     fn audit_details(before: &Policy, event: IntegrationEvent<'_>) -> AuditDetails {

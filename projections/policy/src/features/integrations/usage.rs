@@ -2,7 +2,9 @@
 
 use super::Integration;
 use crate::Policy;
-use charter_events::{Effect, Event, GrantId, IntegrationCounts, ObjectId, Offset, Scope, UserId};
+use charter_events::{
+    Effect, Event, GrantId, IntegrationCounts, IntegrationRow, ObjectId, Offset, Scope, UserId,
+};
 
 const NONE: IntegrationCounts = IntegrationCounts { users: 0, groups: 0, roles: 0, objects: 0, grants: 0 };
 
@@ -32,7 +34,10 @@ impl Policy {
         let one_object = IntegrationCounts { objects: 1, ..NONE };
         match event {
             Event::ObjectCreated(e) => self.add_usage(self.service_at(e.parent), one_object, offset),
-            Event::ObjectDeleted(e) => self.subtract_usage(self.service_above(e.object), one_object),
+            Event::ObjectDeleted(e) => {
+                self.features.integrations.absences.remove(&IntegrationRow::Customer(e.object));
+                self.subtract_usage(self.service_above(e.object), one_object);
+            }
             Event::ObjectMoved(e) => self.count_move(e.object, e.parent, offset),
             Event::GrantIssued(e) => {
                 let service = self.integration_of_scope(e.scope).map(|it| it.service);
@@ -43,6 +48,7 @@ impl Policy {
             Event::GrantEnded(e) => self.count_end_of(e.grant),
             Event::GrantExpired(e) => self.count_end_of(e.grant),
             Event::UserErased(e) => {
+                self.features.integrations.absences.remove(&IntegrationRow::User(e.user));
                 let service = self.features.integrations.users.remove(&e.user);
                 self.subtract_usage(service, IntegrationCounts { users: 1, ..NONE });
             }

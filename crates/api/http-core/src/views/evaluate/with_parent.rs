@@ -200,10 +200,14 @@ impl Questions<'_> {
             .user
             .map(|user| policy.check_with_parent(user, permission, &object, request.now).decision);
         let decision = as_caller_may_know(request, subject, permission, scope, decision);
-        if let Some(series) = &self.recording {
+        let stale = self.stale_data_at(scope);
+        if let Some(series) = self.recording.as_ref().filter(|_| stale.is_none()) {
             record_once(|| series.borrow_mut().record_in_parent(permission, &object, &decision));
         }
         let may_know = !subject.is_caller || decision.allowed() || self.caller_sees(&object);
+        if let Some(stale) = stale.filter(|_| may_know) {
+            return Err(stale.into());
+        }
         Ok(may_know
             .then(|| Checked { in_parent: Some(Box::new(object)), ..Checked::new(subject, scope, decision) }))
     }

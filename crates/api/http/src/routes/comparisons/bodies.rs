@@ -36,6 +36,9 @@ pub(crate) struct ComparisonRequest {
     /// then leaves out what those containers hold.
     #[schema(value_type = Option<String>, example = "team")]
     pub(super) split_by: Option<ObjectType>,
+    /// With this, the removal of a user or customer only shuts them out, and deletes them when they have been shut out
+    /// for 30 days.
+    pub(super) withhold: Option<Withhold>,
     /// The cursor of the previous response.
     pub(super) cursor: Option<String>,
     /// The next page of the statement: up to 1,000 items, each after what it names.
@@ -43,6 +46,20 @@ pub(crate) struct ComparisonRequest {
     pub(super) changes: Option<ItemList<ChangeItem>>,
     /// The receipts of all pages, in order. They end the statement.
     pub(super) receipts: Option<Vec<String>>,
+}
+
+/// The access that the application's tables don't state. It is taken from a user or customer who is shut out, and
+/// returns only with a confirmation.
+#[derive(Debug, Clone, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub(super) struct Withhold {
+    /// Whether that includes the grants that allow.
+    pub(super) grants: bool,
+    /// Whether that includes memberships.
+    pub(super) members: bool,
+    /// It includes the ownership of objects, apart from objects of these types.
+    #[schema(value_type = Vec<String>, max_items = 100)]
+    pub(super) stated_owners: Vec<ObjectType>,
 }
 
 /// A kind of item of which a statement can have all. `group`, `member` and `role` include those of homes. `user`, and

@@ -7,6 +7,9 @@ mod sparing;
 mod statement;
 mod surplus_items;
 
+pub(super) use statement::hash_at;
+pub(super) use surplus_items::object_reference;
+
 use super::changes::{ChangeItem, Goals, PlannedGoal, in_item, named_in, to_outcome};
 use bodies::{ComparisonRequest, ComparisonResponse, MirrorDifference};
 use charter_api_types as dto;
@@ -34,7 +37,7 @@ use std::{
     collections::BTreeSet,
     sync::{Arc, OnceLock},
 };
-use surplus_items::{SurplusItems, object_reference};
+use surplus_items::SurplusItems;
 
 /// Compares a container with what an application says it should hold, and repairs the differences.
 ///
@@ -90,6 +93,7 @@ fn require_one_step(sent: &ComparisonRequest) -> Result<(), Problem> {
         ("allow_empty", sent.allow_empty.is_some()),
         ("spare_seconds", sent.spare_seconds.is_some()),
         ("split_by", sent.split_by.is_some()),
+        ("withhold", sent.withhold.is_some()),
     ];
     let of_beginning = of_beginning.into_iter().find_map(|(member, is_sent)| is_sent.then_some(member));
     match (&sent.cursor, &sent.changes, &sent.receipts, of_beginning) {
@@ -135,11 +139,15 @@ impl<'a> Step<'a> {
         let mut repairs = Vec::new();
         let mut holding = Vec::new();
         for (index, (planned, item)) in all_planned.into_iter().zip(items).enumerate() {
+            let planned = PlannedGoal { goal: self.statement.goal_for(planned.goal), ..planned };
             require_comparable(&planned.goal).map_err(|problem| in_item(problem, index, item))?;
             let finding = comparison.find(&planned.goal);
             keys.extend(finding.things.iter().filter_map(|thing| thing.key(&self.current.policy)));
-            let asks_for_parts = match planned.goal {
+            let asks_for_parts = match &planned.goal {
                 Goal::User { .. } => self.statement.has_all_users(),
+                Goal::Absent { removal, .. } => {
+                    matches!(**removal, Goal::NoUser(_)) && self.statement.has_all_users()
+                }
                 _ => finding.changed.contains(&"parent"),
             };
             if let Some(split_by) = self.statement.split_by.as_ref().filter(|_| asks_for_parts) {
@@ -189,9 +197,20 @@ impl<'a> Step<'a> {
         let complete = self.statement.completeness(current)?;
         let comparison = self.comparison()?;
         let mut sparing = Sparing::new(current, &self.statement, &comparison);
+        let erase_at = current.now.saturating_add_micros(DELETION_GRACE_MICROSECONDS);
+        let removal_of =
+            |thing: Thing| Some(self.statement.goal_for(thing.removal(&current.policy, erase_at)?));
+        let is_shut_out = |thing: Thing| {
+            self.statement.withholds()
+                && removal_of(thing).is_some_and(|goal| {
+                    matches!(goal, Goal::Absent { .. })
+                        && comparison.find(&goal).outcome == ItemOutcome::Unchanged
+                })
+        };
         let mut surplus_left = false;
         let mut surplus: Vec<_> = comparison
             .surplus(&complete, &stated, self.statement.last_surplus())
+            .filter(|(_, thing)| !is_shut_out(*thing))
             .filter(|(_, thing)| {
                 let is_new = comparison.holds_anything_new(*thing);
                 surplus_left |= is_new;
@@ -213,11 +232,10 @@ impl<'a> Step<'a> {
 
         let things: Vec<Thing> = surplus.into_iter().map(|(_, thing)| thing).collect();
         let names = SurplusItems::new(current, &things).await;
-        let erase_at = current.now.saturating_add_micros(DELETION_GRACE_MICROSECONDS);
         let mut repairs = Vec::new();
         let mut warnings = Vec::new();
         for thing in things {
-            match (thing, names.item(thing), thing.removal(&current.policy, erase_at)) {
+            match (thing, names.item(thing), removal_of(thing)) {
                 (_, Some(change), Some(goal)) => repairs.push(Repair::of_surplus(change, goal)),
                 (Thing::User(user), ..) => {
                     warnings.push(format!(

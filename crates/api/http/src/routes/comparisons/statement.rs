@@ -1,11 +1,14 @@
 //! The state of a statement between its requests. The signed cursor carries all of it.
 
-use super::bodies::{ComparedKind, ComparisonRequest};
+use super::bodies::{ComparedKind, ComparisonRequest, Withhold};
 use crate::views::past_names::version_at;
 use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
 use charter_commands::{
     Code,
-    goals::comparison::{Completeness, SurplusPosition, ThingKey},
+    goals::{
+        Goal, Withholding,
+        comparison::{Completeness, SurplusPosition, ThingKey},
+    },
 };
 use charter_events::{Hash, ObjectId, ObjectType, Offset, Scope, Timestamp};
 use charter_http_core::{
@@ -42,6 +45,8 @@ pub(super) struct Statement {
     pub(super) spared: Option<SparedTime>,
     types: Vec<ObjectType>,
     kinds: Vec<ComparedKind>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    withhold: Option<Withhold>,
     pub(super) dry_run: bool,
     pub(super) allow_empty: bool,
     pub(super) item_count: usize,
@@ -82,6 +87,11 @@ impl Statement {
             let detail = "can have `user` only for the integration's folder, because users belong to no other container";
             return Err(Problem::invalid_member(codes::INVALID_VALUE, "kinds", detail));
         }
+        let with_stored_types = |sent: &Withhold| {
+            let stated_owners =
+                stored_types(request, &sent.stated_owners).map_err(|it| it.with_field("withhold"))?;
+            Ok::<_, Problem>(Withhold { stated_owners, ..*sent })
+        };
         let since = request.policy.version();
         Ok(Self {
             since,
@@ -93,6 +103,7 @@ impl Statement {
             spared: spared_time(request, sent.spare_seconds.unwrap_or_default()).await?,
             types: stored_types(request, sent.types.as_deref().unwrap_or_default())?,
             kinds,
+            withhold: sent.withhold.as_ref().map(with_stored_types).transpose()?,
             dry_run: sent.dry_run.unwrap_or_default(),
             allow_empty: sent.allow_empty.unwrap_or_default(),
             item_count: 0,
@@ -173,6 +184,23 @@ impl Statement {
         })
     }
 
+    /// Returns the goal that takes the place of an item's goal in this statement.
+    pub(super) fn goal_for(&self, goal: Goal) -> Goal {
+        match (&goal, self.withhold.clone()) {
+            (Goal::NoUser(_) | Goal::NoCustomer(_), Some(Withhold { grants, members, stated_owners })) => {
+                Goal::Absent {
+                    removal: Box::new(goal),
+                    withholding: Withholding { grants, members, stated_owners },
+                }
+            }
+            _ => goal,
+        }
+    }
+
+    pub(super) const fn withholds(&self) -> bool {
+        self.withhold.is_some()
+    }
+
     pub(super) fn has_all_users(&self) -> bool {
         self.kinds.contains(&ComparedKind::User)
     }
@@ -209,7 +237,10 @@ fn container_type(request: &AuthenticatedRequest, name: &ObjectType) -> Result<O
 }
 
 /// Returns `None` if the log ends before this offset.
-async fn hash_at(request: &AuthenticatedRequest, offset: Offset) -> Result<Option<Hash>, Problem> {
+pub(in crate::routes) async fn hash_at(
+    request: &AuthenticatedRequest,
+    offset: Offset,
+) -> Result<Option<Hash>, Problem> {
     let before = Offset::new(offset.get().saturating_sub(1)).unwrap_or_default();
     Ok(request.app.control.store().hashes(before, 1).await?.first().copied())
 }

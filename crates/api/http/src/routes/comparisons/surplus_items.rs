@@ -95,7 +95,7 @@ impl<'a> SurplusItems<'a> {
 }
 
 /// Returns `<type>:<external id>` of an object, as the application writes it.
-pub(super) fn object_reference(request: &AuthenticatedRequest, id: ObjectId) -> Option<String> {
+pub(in crate::routes) fn object_reference(request: &AuthenticatedRequest, id: ObjectId) -> Option<String> {
     let object = request.policy.object(id)?;
     Some(format!("{}:{}", request.type_name(object.object_type), request.external_id(&object)))
 }

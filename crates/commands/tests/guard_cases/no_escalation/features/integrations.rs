@@ -2,8 +2,10 @@
 
 use crate::{integration_fixture::new_integration, random_commands::CommandGenerator};
 use charter_commands::{
-    ApplyCatalog, ApplyCatalogFile, ChangeIntegration, Command, RemoveIntegration, RoleInFile, StateRevision,
+    ApplyCatalog, ApplyCatalogFile, ChangeIntegration, Command, ConfirmRows, RemoveIntegration, RoleInFile,
+    StartSync, StateRevision,
 };
+use charter_events::IntegrationRow;
 use charter_testkit::history::parsed;
 
 /// Its catalog is empty, because the oracles have a column for each key that can exist.
@@ -28,14 +30,22 @@ impl CommandGenerator {
                 create.catalog.object_types.clear();
                 create.into()
             }
-            "integration.change" => {
-                ChangeIntegration { name: parsed(NAME), acts_for: Some(vec![self.any_group()]), quota: None }
-                    .into()
+            "integration.change" => ChangeIntegration {
+                name: parsed(NAME),
+                max_age_seconds: None,
+                acts_for: Some(vec![self.any_group()]),
+                quota: None,
             }
+            .into(),
             "integration.remove" => {
                 RemoveIntegration { name: parsed(NAME), previewed_at: self.world.policy.version() }.into()
             }
             "integration.state_revision" => StateRevision { revision: self.rng.below(3) as u32 }.into(),
+            "integration.start_sync" => StartSync {}.into(),
+            "integration.confirm_rows" => {
+                let absent = self.world.policy.users().map(|user| IntegrationRow::User(user.id));
+                ConfirmRows { rows: absent.collect() }.into()
+            }
             _ => return None,
         })
     }

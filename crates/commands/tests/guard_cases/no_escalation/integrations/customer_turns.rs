@@ -44,8 +44,15 @@ impl CommandGenerator {
         if self.rng.percent(30) {
             let integration = self.world.policy.integration_of_service(service()).unwrap();
             let quota = IntegrationCounts { grants: integration.usage.grants, ..integration.quota };
-            self.world
-                .ok("root", ChangeIntegration { name: parsed(MODULE), acts_for: None, quota: Some(quota) });
+            self.world.ok(
+                "root",
+                ChangeIntegration {
+                    name: parsed(MODULE),
+                    max_age_seconds: None,
+                    acts_for: None,
+                    quota: Some(quota),
+                },
+            );
         }
     }
 

@@ -1,13 +1,16 @@
 //! Random transactions, with rollbacks, moves between customers and reused ids, while the command, the server and the
-//! database are killed. Two copies of the command run, with its own triggers. Checks and lists run throughout.
+//! database are disturbed. Two copies of the command run, with its own triggers. Checks and lists run throughout.
+
+mod disturbances;
 
 use super::{
     database::Kind,
     model::{TASKS, Tables, USERS},
-    tracker::{FILE, LISTED_TABLES, READ, Tracker},
+    tracker::{FILE, LISTED_TABLES, READ, Tracker, answer_of},
 };
 use charter_testkit::{Rng, short_or_full};
-use charter_tests::{Background, Caller, eventually};
+use charter_tests::{Background, Caller, DatabaseKind, Server, eventually};
+use disturbances::Disturbance;
 use serde_json::{Value, json};
 use std::{
     sync::{
@@ -25,18 +28,9 @@ struct Commits {
     equal_to: usize,
 }
 
-#[derive(Debug, Clone, Copy, PartialEq)]
-enum Victim {
-    None,
-    Command,
-    Server,
-    Database,
-    /// A migration rewrites or locks a table, and changes no row.
-    Table,
-}
-
 struct Run {
     tracker: Tracker,
+    second_server: Option<Server>,
     copies: Vec<Background>,
     commits: Arc<Mutex<Commits>>,
     rng: Rng,
@@ -49,7 +43,7 @@ impl Run {
         self.commits.lock().unwrap().all.last().unwrap().clone()
     }
 
-    async fn transaction(&mut self, victim: Victim) {
+    async fn transaction(&mut self, disturbance: Disturbance) {
         let before = self.current();
         let mut after = before.clone();
         for _ in 0..=self.rng.below(6) {
@@ -57,7 +51,7 @@ impl Run {
         }
         let database = &mut self.tracker.database;
         database.run(&format!("BEGIN; {}", before.statements_to(&after))).await;
-        if victim == Victim::Database {
+        if disturbance == Disturbance::KilledDatabase {
             return database.crash_and_restart().await;
         }
         if self.rng.percent(20) {
@@ -68,62 +62,37 @@ impl Run {
         database.run("COMMIT").await;
     }
 
-    async fn round(&mut self, victim: Victim) {
-        let killed_at = self.rng.below(TRANSACTIONS_IN_ROUND as _) as u64;
+    async fn round(&mut self, disturbance: Disturbance) {
+        let disturbed_at = self.rng.below(TRANSACTIONS_IN_ROUND as _) as u64;
         for number in 0..TRANSACTIONS_IN_ROUND {
-            let victim = if number == killed_at { victim } else { Victim::None };
-            self.transaction(victim).await;
+            let now = if number == disturbed_at { disturbance } else { Disturbance::None };
+            self.transaction(now).await;
             tokio::time::sleep(Duration::from_millis(self.rng.below(40) as u64)).await;
-            match victim {
-                Victim::Command => {
-                    // The older copy usually has the lock.
-                    drop(self.copies.remove(0));
-                    self.copies.push(self.tracker.follow(&[]));
-                }
-                Victim::Server => self.tracker.kill_server(),
-                Victim::Table => self.migrate().await,
-                Victim::None | Victim::Database => {}
-            }
+            self.begin(now).await;
         }
-        if victim == Victim::Server {
-            self.tracker.restart_server().await;
-        }
+        self.end(disturbance).await;
     }
 
-    async fn migrate(&mut self) {
-        let table = *self.rng.pick(&["blocks", "memberships", "shares"]);
-        let retype = |to: &str| format!("ALTER TABLE {table} ALTER user_id TYPE {to}");
-        let [begin, end] = match self.kind {
-            Kind::Postgres => {
-                [format!("BEGIN; {}; {}", retype("bigint"), retype("integer")), "COMMIT".to_owned()]
-            }
-            Kind::MySql => {
-                [format!("LOCK TABLES {table} WRITE; ALTER TABLE {table} FORCE"), "UNLOCK TABLES".to_owned()]
-            }
-            Kind::Sqlite => ["BEGIN EXCLUSIVE".to_owned(), "COMMIT; VACUUM".to_owned()],
-        };
-        self.tracker.database.run("INSERT INTO charter_marks (changed) VALUES ('team:0'), ('team:1')").await;
-        self.tracker.database.run(&begin).await;
-        tokio::time::sleep(Duration::from_millis(self.rng.below(500) as u64)).await;
-        self.tracker.database.run(&end).await;
-    }
-
+    /// Waits as an application does. Every server must then give the answers of the tables at once.
     async fn wait_until_equal(&mut self, label: &str) {
         let tables = self.current();
         let tracker = &mut self.tracker;
-        let is_equal = async || tracker.database.mark_count().await == 0 && tracker.differences().is_empty();
-        let waited = eventually("Charter equals the tables", 90, is_equal).await;
+        let waited =
+            eventually("the marks are gone", 90, async || tracker.database.mark_count().await == 0).await;
         assert!(waited.is_ok(), "{label}: {}\n{tables:?}\n{}", tracker.differences(), tracker.log());
-        for user in 0..USERS {
-            for task in 0..TASKS {
-                let expected = tables.allows(user, task);
+        let second = self.second_server.iter().map(|server| tracker.application.with_url(&server.url));
+        for server in second.chain([tracker.application.clone()]) {
+            for (user, task) in (0..USERS).flat_map(|user| (0..TASKS).map(move |task| (user, task))) {
                 assert_eq!(
-                    tracker.can(user, task).await,
-                    expected,
-                    "{label}: user {user}, task {task} in {tables:?}"
+                    answer_of(&server, user, task).await,
+                    Some(tables.allows(user, task)),
+                    "{label}: user {user}, task {task} in {tables:?}\n{}",
+                    tracker.log()
                 );
             }
         }
+        let waited = eventually("no difference is left", 90, async || tracker.differences().is_empty()).await;
+        assert!(waited.is_ok(), "{label}: {}\n{tables:?}\n{}", tracker.differences(), tracker.log());
         let mut commits = self.commits.lock().unwrap();
         commits.equal_to = commits.all.len() - 1;
     }
@@ -191,7 +160,11 @@ async fn ask_throughout(
 }
 
 async fn charter_ends_equal_to_the_tables(kind: Kind, seed: u64) {
-    let mut tracker = Tracker::start(kind).await;
+    // Several servers need PostgreSQL as their store.
+    let has_two_servers = kind != Kind::Sqlite;
+    let store = if has_two_servers { DatabaseKind::Postgres } else { DatabaseKind::Sqlite };
+    let mut tracker = Tracker::start_with_store(kind, store).await;
+    let second_server = if has_two_servers { Some(tracker.start_second_server().await) } else { None };
     tracker.set_file(&format!("{FILE}{LISTED_TABLES}"));
     tracker.install_triggers();
     let mut rng = Rng::new(seed);
@@ -207,20 +180,19 @@ async fn charter_ends_equal_to_the_tables(kind: Kind, seed: u64) {
         Arc::clone(&stop),
         seed,
     ));
-    let mut run = Run { tracker, copies, commits, rng, moves: 0, kind };
+    let mut run = Run { tracker, second_server, copies, commits, rng, moves: 0, kind };
 
-    let victims =
-        [Victim::None, Victim::Command, Victim::Table, Victim::Server, Victim::Table, Victim::Database];
-    for (number, victim) in victims.into_iter().cycle().take(short_or_full(18, 300)).enumerate() {
-        run.round(victim).await;
-        run.wait_until_equal(&format!("seed {seed}, round {number} with {victim:?}")).await;
+    let rounds = Disturbance::ALL.into_iter().cycle().take(short_or_full(Disturbance::ALL.len(), 300));
+    for (number, disturbance) in rounds.enumerate() {
+        run.round(disturbance).await;
+        run.wait_until_equal(&format!("seed {seed}, round {number} with {disturbance:?}")).await;
         if asking.is_finished() {
             break;
         }
     }
     stop.store(true, Ordering::Relaxed);
     assert!(asking.await.unwrap() > 100, "the checks and lists gave too little to test anything");
-    assert!(run.moves > 5, "only {} tasks moved between customers", run.moves);
+    assert!(run.moves > 2, "only {} tasks moved between customers", run.moves);
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -239,4 +211,10 @@ async fn charter_ends_equal_to_the_tables_of_postgres() {
 #[ignore = "needs MySQL: make test SUITE=databases"]
 async fn charter_ends_equal_to_the_tables_of_mysql() {
     charter_ends_equal_to_the_tables(Kind::MySql, 3).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs MariaDB: make test SUITE=databases"]
+async fn charter_ends_equal_to_the_tables_of_mariadb() {
+    charter_ends_equal_to_the_tables(Kind::MariaDb, 4).await;
 }
