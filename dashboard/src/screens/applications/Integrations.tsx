@@ -32,6 +32,13 @@ const KINDS: [kind: Kind, name: string][] = [
   ["grants", t("Grants")],
 ];
 
+/** Says how current the copy is that `charter application sync` keeps of the application's tables. */
+function ageOfData({ age_seconds, stale, stale_users, stale_containers }: Schema<"SyncStatus">) {
+  if (stale) return t("Stale: checks are refused");
+  if (stale_users + stale_containers > 0) return t("Partly stale: some checks are refused");
+  return typeof age_seconds === "number" ? t("{seconds} s", { seconds: age_seconds }) : t("Unknown");
+}
+
 function Edit({ integration: { name, quota, changed_at } }: { integration: Integration }) {
   const present = Object.fromEntries(KINDS.map(([kind]) => [kind, String(quota[kind])]));
   return (
@@ -118,6 +125,7 @@ export function Integrations() {
             columns={[
               { head: t("Name"), cell: (it) => <Link to={applicationPage(it.name)}>{it.name}</Link> },
               { head: t("Status"), cell: (it) => STATES[it.status] },
+              { head: t("Age of the data"), cell: ({ sync }) => sync && ageOfData(sync) },
               { head: t("Folder"), cell: (it) => <ScopeLink scope={it.folder} /> },
               { head: t("Users"), cell: (it) => it.usage.users },
               { head: t("Objects"), cell: (it) => it.usage.objects },
