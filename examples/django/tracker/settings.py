@@ -11,10 +11,11 @@ CHARTER_URL = os.environ.get("CHARTER_SERVER", "")
 CHARTER_TOKEN = os.environ.get("CHARTER_TOKEN", "")
 
 DEBUG = True
-SECRET_KEY = secrets.token_hex()
+SECRET_KEY = os.environ.get("TRACKER_SECRET_KEY", secrets.token_hex())
 ROOT_URLCONF = "tracker.views"
 INSTALLED_APPS = ["django.contrib.auth", "django.contrib.contenttypes", "django.contrib.sessions", "tracker"]
 MIDDLEWARE = [
+    "charter_sdk.django.WaitForSync",
     "django.contrib.sessions.middleware.SessionMiddleware",
     "django.middleware.csrf.CsrfViewMiddleware",
     "django.contrib.auth.middleware.AuthenticationMiddleware",

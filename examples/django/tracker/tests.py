@@ -8,7 +8,7 @@ from contextlib import suppress
 from django.conf import settings
 from django.contrib.auth.models import User
 from django.db import connection, transaction
-from django.test import TransactionTestCase, override_settings
+from django.test import TransactionTestCase, modify_settings, override_settings
 
 from charter_sdk.testing import DevServer, dev_server, find_program
 
@@ -16,8 +16,11 @@ from . import access
 from .models import Issue, Membership, Project, Role, Team
 
 SYNC_SECONDS_MAX = 60
+WAIT_FOR_SYNC = "charter_sdk.django.WaitForSync"
 
 
+# A test without `--follow` would wait in vain.
+@modify_settings(MIDDLEWARE={"remove": WAIT_FOR_SYNC})
 class TrackerTest(TransactionTestCase):
     """`TestCase` would never commit, so `charter application sync` would see no row."""
 
@@ -115,7 +118,6 @@ class TrackerTest(TransactionTestCase):
         with suppress(ArithmeticError), transaction.atomic():
             rolled_back = Project.objects.create(team=self.acme, name="Shop")
             self.add_member(self.zenith, "bob", Role.ADMIN)
-            self.sync()
             raise ArithmeticError("the payment has failed")
         merger = Project.objects.create(team=self.zenith, name="Merger")
         self.assertEqual(merger.pk, rolled_back.pk)
@@ -125,20 +127,22 @@ class TrackerTest(TransactionTestCase):
         self.assert_reads("bob", ["Typo"])
         self.assert_reads("zoe", ["Price"])
 
+    @modify_settings(MIDDLEWARE={"prepend": WAIT_FOR_SYNC})
     def test_with_follow_the_triggers_keep_charter_equal(self) -> None:
         command = self.start_sync("--follow")
         self.addCleanup(command.communicate, timeout=SYNC_SECONDS_MAX)
         self.addCleanup(command.terminate)
-        # The first change may arrive with the command's first pass. The later changes need their marks.
+        # The first change may arrive with the command's first pass. The later changes need their marks,
+        # for which each request waits.
         self.add_member(self.acme, "dan", Role.READER)
         self.wait_until_reads("dan", ["Typo"])
 
         self.post("bob", f"/issues/{self.typo.pk}/share", username="gus")
-        self.wait_until_reads("gus", ["Typo"])
+        self.assert_reads("gus", ["Typo"])
         self.add_member(self.acme, "eve", Role.READER)
         self.wait_until_reads("eve", ["Typo"])
         self.post("ann", f"/teams/{self.acme.pk}/members/gus/remove")
-        self.wait_until_reads("gus", [])
+        self.assert_reads("gus", [])
         Project.objects.filter(pk=self.website.pk).update(team=self.zenith)
         self.wait_until_reads("zoe", ["Typo"])
         self.assert_reads("ann", [])

@@ -9,6 +9,7 @@ import {
   UnauthenticatedError,
   UnavailableError,
 } from "./errors.js";
+import type { Marks } from "./marks.js";
 import type { Grantable, ObjectKey } from "./types.js";
 
 type MaybeAsync<T> = T | Promise<T>;
@@ -94,6 +95,37 @@ export function refusals(options: Pick<GuardOptions, "onOutage"> = {}): ErrorReq
     else if (error instanceof UnavailableError) reportOutage(error, response, options);
     else if (error instanceof UnauthenticatedError) next(asFailure(error));
     else refuse(error, response);
+  };
+}
+
+/**
+ * Returns a middleware that holds the end of a response back until the request's commits are in effect in Charter. It
+ * leaves GET, HEAD and OPTIONS alone. If the wait fails, the response is still sent, and `onFailure` is told why.
+ */
+export function waitForSync(marks: Marks, options: { onFailure?: (error: unknown) => void } = {}): Middleware {
+  function noteFailure(error: unknown): void {
+    marks.failures += 1;
+    (options.onFailure ?? console.error)(error);
+  }
+
+  function holdEnd(response: Response, since: bigint): void {
+    const end = response.end.bind(response) as (...parts: unknown[]) => Response;
+    let waiting: Promise<unknown> | undefined;
+    response.end = (...parts: unknown[]) => {
+      // This sends nothing yet, but tells later handlers that the request is answered.
+      if (!response.headersSent) response.writeHead(response.statusCode);
+      waiting ??= marks.wait(since).catch(noteFailure);
+      waiting.then(() => end(...parts)).catch(() => response.destroy());
+      return response;
+    };
+  }
+
+  return (request, response, next) => {
+    if (["GET", "HEAD", "OPTIONS"].includes(request.method)) return next();
+    void marks
+      .newest()
+      .then((since) => holdEnd(response, since), noteFailure)
+      .then(() => next(), next);
   };
 }
 

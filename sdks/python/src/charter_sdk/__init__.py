@@ -10,6 +10,7 @@ from .errors import CharterError, Conflict, Denied, Invalid, NotFound, Unauthent
 from .feed import FeedPage
 from .filter import Filter
 from .items import Change, ChangeResult
+from .marks import Marks, NotInEffect
 
 __all__ = [
     "AccessRequest",
@@ -28,7 +29,9 @@ __all__ = [
     "FeedPage",
     "Filter",
     "Invalid",
+    "Marks",
     "NotFound",
+    "NotInEffect",
     "Unauthenticated",
     "Unavailable",
 ]

@@ -1,4 +1,4 @@
-"""A filter as a condition for Django's `QuerySet.filter`."""
+"""A filter as a condition for Django's `QuerySet.filter`, and the middleware `WaitForSync`."""
 
 from collections.abc import Mapping
 from typing import Any
@@ -15,8 +15,11 @@ from ._columns import (
     stated_key_types,
     unknown_key_type,
 )
+from ._django_middleware import WaitForSync
 from .filter import Filter
 from .sql import Column, _UuidAsDigits, condition
+
+__all__ = ["WaitForSync", "allowed"]
 
 
 def allowed(

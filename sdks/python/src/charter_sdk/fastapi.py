@@ -10,10 +10,13 @@ from typing import Annotated, Generic, Literal
 from fastapi import Depends, FastAPI, HTTPException, Request, Response, params
 from fastapi.concurrency import run_in_threadpool
 
+from ._asgi_middleware import WaitForSync
 from ._base import Permission
 from .async_client import AsyncCharter
 from .client import Charter
 from .errors import CharterError, Conflict, Denied, Invalid, NotFound, Unavailable
+
+__all__ = ["Guard", "StoredRow", "WaitForSync", "handle_errors"]
 
 _logger = logging.getLogger("charter_sdk")
 
