@@ -12,6 +12,7 @@ const WITHOUT_STATE: &[&str] = &[
     "charter system restore",
     "charter deploy",
     "charter audit decisions why",
+    "charter application confirm",
     "charter application sync",
     "charter audit findings fix",
     "charter review edit",

@@ -33,6 +33,7 @@ mod groups;
 mod help_desks;
 mod homes;
 mod identity;
+mod integration_absence;
 mod integration_fixture;
 mod integration_goals;
 mod integration_groups;

@@ -6,7 +6,7 @@ use super::{
     tracker::{FILE, READ, Tracker},
 };
 use charter_tests::{Background, Metrics, eventually};
-use serde_json::json;
+use serde_json::{Value, json};
 use std::time::Duration;
 
 async fn following_with_short_age(tracker: &Tracker) -> Background {
@@ -59,6 +59,28 @@ async fn dead_command_leaves_no_yes_on_any_route() {
         answer.is_some() && tracker.answer(2, 21).await == Some(true)
     };
     eventually("the data is current", 30, is_current).await.unwrap();
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn owner_cannot_share_while_the_data_is_stale_but_can_take_a_share_back() {
+    let tracker = loaded(Kind::Sqlite).await;
+    let as_owner = async |change: Value| {
+        let request = tracker.application.request("POST".parse().unwrap(), "/api/v1/changes");
+        let request = request.header("Charter-Acting-For", "3").json(&json!({"changes": [change]}));
+        tracker.application.send(request).await.unwrap()
+    };
+    let share =
+        |permission: &str| json!({"subject": "user:2", "permissions": [permission], "scope": "task:21"});
+    drop(following_with_short_age(&tracker).await);
+    tracker.set_max_age(0).await;
+    as_owner(json!({"grant": share(READ)})).await.expect(200).unwrap();
+    tracker.set_max_age(5).await;
+    eventually("the data is stale", 30, async || tracker.answer(3, 21).await.is_none()).await.unwrap();
+
+    let refused = as_owner(json!({"grant": share("tracker.task.manage")})).await;
+
+    assert_eq!((refused.status, refused.code()), (503, "sync_stale"), "{}", refused.body);
+    as_owner(json!({"grant": share(READ), "remove": true})).await.expect(200).unwrap();
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

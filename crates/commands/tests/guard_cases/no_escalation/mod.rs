@@ -54,8 +54,13 @@ use turns::Turn;
 /// The number of commands in each world.
 const COMMANDS_PER_WORLD: usize = 100;
 /// No user may send these commands. The search of `integrations` has a caller who may.
-const SENT_BY_INTEGRATION: [&str; 3] =
-    ["changes.apply_guarded", "changes.repair", "integration.state_revision"];
+const SENT_BY_INTEGRATION: [&str; 5] = [
+    "changes.apply_guarded",
+    "changes.repair",
+    "integration.confirm_rows",
+    "integration.start_sync",
+    "integration.state_revision",
+];
 
 #[derive(Default, Clone, Copy)]
 struct Count {
