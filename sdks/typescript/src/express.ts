@@ -121,7 +121,10 @@ export function waitForSync(marks: Marks, options: { onFailure?: (error: unknown
   }
 
   return (request, response, next) => {
-    if (["GET", "HEAD", "OPTIONS"].includes(request.method)) return next();
+    if (["GET", "HEAD", "OPTIONS"].includes(request.method)) {
+      next();
+      return;
+    }
     void marks
       .newest()
       .then((since) => holdEnd(response, since), noteFailure)
