@@ -73,7 +73,7 @@ fn examples_work_as_printed() {
         let ran = finish(&mut shell, "");
         let is_expected = match ran.code {
             0 => true,
-            3 => line.starts_with("charter why") || line.starts_with("charter check"),
+            3 if line.starts_with("charter why") || line.starts_with("charter check") => true,
             code => code != 2 && WITHOUT_STATE.iter().any(|start| line.starts_with(start)),
         };
         assert!(is_expected, "`{line}` exits with {}:\n{}{}", ran.code, ran.stdout, ran.stderr);
