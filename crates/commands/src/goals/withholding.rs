@@ -46,7 +46,7 @@ impl Withholding {
             .collect()
     }
 
-    /// An absent customer has no members, whoever states them.
+    /// An absent customer loses all its members, also those that the tables still state.
     fn stated_members(&self, policy: &Policy, row: IntegrationRow) -> impl Iterator<Item = RemainingAccess> {
         let group = match row {
             IntegrationRow::Customer(home) if !self.members => policy.members_of_customer(home),

@@ -1,7 +1,7 @@
 //! Finds the data of integrations that may lack a change of their tables for longer than their maximum age.
 //!
 //! The reports of `charter application sync` are no events, so the caller passes them in. The evaluator knows nothing
-//! of this: whoever acts on a decision asks here first.
+//! of staleness, so code that acts on a decision has to ask this module first.
 
 use crate::{Integration, Policy, SyncSettings};
 use charter_events::{
