@@ -3,7 +3,8 @@
 //! What can no longer be given is dropped, such as a grant on a deleted object. A row that awaits no confirmation is
 //! left alone, so the command can be repeated until no row awaits a confirmation.
 //!
-//! Refusals: `integration_boundary` unless the caller is an integration that acts as itself; `limit_exceeded`.
+//! Refusals: `integration_boundary` unless the caller is an integration that acts as itself; `limit_exceeded`;
+//! `quota_exceeded`.
 
 use super::{
     CHANGES_MAX, ItemResult, ObjectGoal, ObjectName, absence::WITHHELD_AT_ONCE_MAX, staged::StagedChanges,
@@ -66,8 +67,15 @@ impl StagedChanges<'_, '_> {
             if let Some(other) = other_absent_row(self.policy(), &access, row) {
                 let withheld = IntegrationAccessWithheld { integration, row: other, access };
                 self.staged.add(vec![withheld.into()], self.ctx)?;
-            } else if !matches!(self.as_application(|own| own.give_back(access)), Ok(true)) {
-                result.left_behind.grants += 1;
+                continue;
+            }
+            match self.as_application(|own| own.give_back(access)) {
+                Ok(true) => {}
+                // The access stays withheld, because it can be given once there is room for it.
+                Err(refusal) if matches!(refusal.code, Code::LimitExceeded | Code::QuotaExceeded) => {
+                    return Err(refusal);
+                }
+                Ok(false) | Err(_) => result.left_behind.grants += 1,
             }
         }
         Ok(result)
