@@ -44,7 +44,7 @@ fn guarded(object: &str, item: Goal) -> ApplyGuardedChanges {
 }
 
 /// Alice administers `acme`, where Bob edits `doc:spec`, and Eve administers `zenith`. Returns the home of `acme`.
-fn two_customers() -> (World, Scope) {
+pub(crate) fn two_customers() -> (World, Scope) {
     let (mut w, _) = Docs::new();
     let boss = [&MANAGER[..], &["docs.*", "core.grant.manage"]].concat();
     w.ok("docs", new_role("boss", RoleScope::Object, &boss));

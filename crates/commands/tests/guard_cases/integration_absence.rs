@@ -1,6 +1,11 @@
-//! A user whom an application's tables lack is shut out at once, and erased only after 30 days of absence.
+//! A user or customer whom an application's tables lack is shut out at once, and deleted only after 30 days of absence.
 
-use crate::{fixture::*, goals::changes, integration_fixture::*};
+use crate::{
+    customers::two_customers,
+    fixture::*,
+    goals::{changes, named},
+    integration_fixture::*,
+};
 use charter_commands::{goals::*, *};
 use charter_events::{IntegrationRow, Scope};
 use charter_policy::UserStatus;
@@ -43,4 +48,26 @@ fn only_the_application_confirms_and_only_a_row_that_has_returned() {
     w.refused("root", confirmation.clone(), Code::IntegrationBoundary);
     w.refused_as(&through_docs("bob"), confirmation.clone(), Code::IntegrationBoundary);
     assert_eq!(w.ok("docs", confirmation).events, []);
+}
+
+fn absence_of_acme() -> ApplyChanges {
+    let withholding = Withholding { grants: true, members: true, stated_owners: Vec::new() };
+    changes([Goal::Absent { removal: Box::new(Goal::NoCustomer(named("folder:acme"))), withholding }])
+}
+
+#[test]
+fn absent_customer_is_shut_out_for_30_days_and_then_deleted() {
+    let (mut w, acme) = two_customers();
+    let home = acme.object().unwrap();
+    assert!(w.can("alice", "core.grant.manage", acme));
+    w.ok("docs", absence_of_acme());
+    assert!(!w.can("alice", "core.grant.manage", acme));
+
+    w.now = w.now.plus_seconds(30 * DAY - 1);
+    assert_eq!(w.ok("docs", absence_of_acme()).events, []);
+    assert!(w.policy.object(home).is_some());
+
+    w.now = w.now.plus_seconds(1);
+    w.ok("docs", absence_of_acme());
+    assert!(w.policy.object(home).is_none());
 }

@@ -134,6 +134,19 @@ async fn deny_in_an_unknown_container_suspends_its_users_until_it_is_corrected()
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs MariaDB: make test SUITE=databases"]
+async fn deny_whose_container_differs_in_case_is_not_dropped_by_mariadb() {
+    let mut tracker = loaded(Kind::MariaDb).await;
+    let named_team = "ALTER TABLE teams MODIFY id varchar(9); INSERT INTO teams VALUES ('acme')";
+    let ban = "CREATE TABLE bans AS SELECT 'user:1' AS subject, 'team:acme' AS scope, 'Acme' AS team";
+    tracker.database.run(&format!("{named_team}; {ban}")).await;
+    tracker.set_file(&with_bans());
+
+    assert!(tracker.sync_with_exit(1).contains("the container `Acme`: rows name this container"));
+    assert!(!tracker.can(1, 11).await && tracker.can(2, 21).await);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn refused_deny_shuts_its_users_out_of_that_customer_alone() {
     let mut tracker = loaded(Kind::Sqlite).await;
     tracker.database.run(BANS).await;

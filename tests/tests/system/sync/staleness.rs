@@ -5,6 +5,7 @@ use super::{
     rules::{loaded, mark, wait_for_log},
     tracker::{FILE, READ, Tracker},
 };
+use charter_follower::{Follower, FollowerConfig, Scope, StaleError, Token};
 use charter_tests::{Background, Metrics, eventually};
 use serde_json::{Value, json};
 use std::time::Duration;
@@ -27,11 +28,13 @@ async fn dead_command_leaves_no_yes_on_any_route() {
 
     let check = json!({"user": "1", "permission": READ, "object": "task:11"});
     let list = json!({"user": "1", "permission": READ, "type": "task", "parent_types": ["project"]});
+    let page = json!({"user": "1", "permission": READ, "type": "task"});
     let mut of_administrator = check.clone();
     of_administrator["user"] = format!("tracker:{}", tracker.username(1).await).into();
     for (caller, path, body) in [
         (&tracker.application, "/api/v1/check", &check),
         (&tracker.application, "/api/v1/filter", &list),
+        (&tracker.application, "/api/v1/allowed-objects", &page),
         (&tracker.administrator, "/api/v1/check", &of_administrator),
     ] {
         let response = caller.post(path, body).await.unwrap();
@@ -59,6 +62,36 @@ async fn dead_command_leaves_no_yes_on_any_route() {
         answer.is_some() && tracker.answer(2, 21).await == Some(true)
     };
     eventually("the data is current", 30, is_current).await.unwrap();
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn gateway_follower_and_feed_know_that_the_data_is_stale() {
+    let mut tracker = loaded(Kind::Sqlite).await;
+    let gateway = tracker.restart_with_gateway().await;
+    let gateway = tracker.administrator.with_url(&gateway);
+    let token = Token::new(tracker.administrator.secret().unwrap().to_owned());
+    let follower = Follower::start(FollowerConfig::new(tracker.administrator.url(), token)).await.unwrap();
+    let user = tracker.application.get("/api/v1/users/1").await.unwrap().text("id").unwrap().parse().unwrap();
+    let task = tracker.object("task/11").await.unwrap()["id"].as_str().unwrap().parse().unwrap();
+    let followed = || follower.check(user, &READ.parse().unwrap(), Scope::Object(task), follower.now());
+    let passes_gateway = async || {
+        let request =
+            gateway.request("GET".parse().unwrap(), "/auth/nginx").header("X-Forwarded-Method", "GET");
+        let request = request.header("X-Forwarded-Host", "app.example.org").header("X-Forwarded-Uri", "/11");
+        request.send().await.unwrap().status().is_success()
+    };
+    let feed = format!("/api/v1/access-changes?permission={READ}");
+    let has_caught_up = async || tracker.application.get(&feed).await.unwrap().body["caught_up"] == true;
+    assert!(followed().unwrap().allowed() && passes_gateway().await && has_caught_up().await);
+
+    drop(following_with_short_age(&tracker).await);
+    eventually("the data is stale", 30, async || tracker.answer(1, 11).await.is_none()).await.unwrap();
+
+    assert!(!passes_gateway().await);
+    assert!(!has_caught_up().await);
+    let is_stale = async || matches!(followed(), Err(StaleError::Sync(_)));
+    eventually("the follower knows", 30, is_stale).await.unwrap();
+    assert!(follower.fresh_policy().is_err());
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

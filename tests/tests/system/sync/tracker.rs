@@ -225,9 +225,27 @@ impl Tracker {
         self.installation.data_folder(0)
     }
 
+    /// Restarts the server with a gateway that guards `/{task}`, and returns the gateway's address.
+    pub(super) async fn restart_with_gateway(&mut self) -> String {
+        let route = json!({"request": "GET /{id}", "permission": READ, "object": "task:{id}"});
+        let routes = self.folder.path().join("routes.yaml");
+        fs::write(&routes, json!({"routes": [route]}).to_string()).unwrap();
+        let address = format!("127.0.0.1:{}", charter_test_services::free_port().unwrap());
+        self.kill_server();
+        let mut command = self.installation.command_for_server(0).unwrap();
+        command.env("CHARTER_GATEWAY_ROUTES", routes).env("CHARTER_GATEWAY_LISTEN", &address);
+        let server = Server::start_command(command, self.port()).await.unwrap();
+        server.wait_for_readiness(true, 30).await.unwrap();
+        self.server = Some(server);
+        format!("http://{address}")
+    }
+
+    fn port(&self) -> u16 {
+        self.application.url().rsplit_once(':').unwrap().1.parse().unwrap()
+    }
+
     pub(super) async fn restart_server(&mut self) {
-        let port = self.application.url().rsplit_once(':').unwrap().1.parse().unwrap();
-        self.server = Some(Server::start_nth(&self.installation, 0, port).await.unwrap());
+        self.server = Some(Server::start_nth(&self.installation, 0, self.port()).await.unwrap());
     }
 
     /// Asks about a task that is registered, or else is not readable.

@@ -67,6 +67,27 @@ async fn triggers_of_mysql() {
     triggers_follow_changes_and_their_loss_is_noticed(Kind::MySql).await;
 }
 
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn users_row_marks_the_containers_in_which_it_gives_access() {
+    let mut tracker = loaded(Kind::Sqlite).await;
+    tracker.database.run("ALTER TABLE people ADD is_superuser boolean").await;
+    let superusers = "FROM people p, teams t WHERE is_superuser";
+    let members = format!("members:\n  - SELECT p.id AS user, t.id AS container {superusers}");
+    let grants =
+        format!("  - SELECT 'user:' || p.id AS subject, 'reader' AS role, t.id AS container {superusers}");
+    let people = "container: SELECT id FROM teams WHERE row.is_superuser, columns: [is_superuser, active";
+    let tables = LISTED_TABLES.replace("columns: [active", people);
+    tracker.set_file(&format!("{}{grants}{tables}", FILE.replace("members:", &members)));
+    tracker.install_triggers();
+    let _copy = tracker.follow(&[]);
+    wait_for_log(&tracker, "everything was compared").await;
+
+    commit(&mut tracker, "UPDATE people SET is_superuser = true WHERE id = 1").await;
+    assert!(tracker.can(1, 21).await);
+    commit(&mut tracker, "UPDATE people SET is_superuser = false").await;
+    assert!(!tracker.can(1, 21).await && tracker.can(1, 11).await);
+}
+
 async fn mistakes_in_the_list_are_refused(kind: Kind) -> Tracker {
     let tracker = loaded(kind).await;
     for (right, wrong) in
