@@ -15,8 +15,9 @@ use crate::{
     load::{LoadError, folding_if_behind, page_limit},
     store_connectivity::with_timeout,
 };
+use charter_backoff::Backoff;
 use charter_events::Offset;
-use charter_store::{Backoff, HeadNotifications, causes};
+use charter_store::{HeadNotifications, causes};
 use std::{
     sync::{Arc, atomic::Ordering},
     time::Duration,

@@ -9,9 +9,10 @@ use crate::{
     targets::{self, BUILD, REBUILD, REPAIR, ROLLBACK, active},
     work_in_progress::{Comparison, Digests, Phase},
 };
+use charter_backoff::Backoff;
 use charter_engine::State;
 use charter_events::{Hash, Offset};
-use charter_store::{Backoff, Checkpoint, Generation, GenerationRef, Operation, OperationState, StoreError};
+use charter_store::{Checkpoint, Generation, GenerationRef, Operation, OperationState, StoreError};
 use charter_tables::{Projection, RowsDigest};
 use std::{
     sync::Arc,

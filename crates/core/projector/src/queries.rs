@@ -6,8 +6,9 @@ use crate::{
     history::head_at,
     projector::Projector,
 };
+use charter_backoff::Backoff;
 use charter_events::Offset;
-use charter_store::{Backoff, Query, RowPage, StoreError, background::Urgency};
+use charter_store::{Query, RowPage, StoreError, background::Urgency};
 use std::time::Duration;
 use tokio::time::{Instant, sleep_until, timeout_at};
 

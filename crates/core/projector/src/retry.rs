@@ -2,8 +2,9 @@
 //! delays nothing else.
 
 use crate::{batch_group::RunnerError, runner::ProjectionRunner};
+use charter_backoff::Backoff;
 use charter_engine::truncated;
-use charter_store::{Backoff, Operation, StoreError, causes};
+use charter_store::{Operation, StoreError, causes};
 use std::time::{Duration, Instant};
 use uuid::Uuid;
 

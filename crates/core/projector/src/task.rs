@@ -5,8 +5,9 @@ use crate::{
     report::record_stopped,
     runner::{Progress, ProjectionRunner},
 };
+use charter_backoff::Backoff;
 use charter_events::Offset;
-use charter_store::{Backoff, causes};
+use charter_store::causes;
 use std::{sync::Arc, time::Duration};
 use tokio::{
     sync::watch,

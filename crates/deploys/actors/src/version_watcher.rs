@@ -6,6 +6,7 @@ use crate::{
     version::{Builder, RunningVersion},
 };
 use anyhow::{Result, bail};
+use charter_backoff::Backoff;
 use charter_deploy_bucket::{App, Current, Error};
 use std::{sync::Arc, time::Duration};
 use tokio::sync::{Notify, watch};
@@ -98,7 +99,7 @@ impl VersionWatcher {
     pub(crate) async fn run(&self, first_pause: Duration, faults: &Faults) {
         let Some(app) = &self.app else { return };
         let mut wanted = self.wanted.subscribe();
-        let mut pause = first_pause;
+        let mut backoff = Backoff::new(first_pause, LONGEST_PAUSE);
         let mut read_failures = 0;
         loop {
             let current = wanted.borrow_and_update().clone();
@@ -111,11 +112,12 @@ impl VersionWatcher {
             if !is_outage || read_failures >= READ_FAILURES_MAX {
                 self.report(applied.as_ref().err());
             }
+            if is_outage {
+                backoff.reset();
+            }
             tokio::select! {
-                _ = wanted.changed() => pause = first_pause,
-                () = tokio::time::sleep(pause), if applied.is_err() => {
-                    pause = if is_outage { first_pause } else { LONGEST_PAUSE.min(pause * 2) };
-                }
+                _ = wanted.changed() => backoff.reset(),
+                () = tokio::time::sleep(backoff.next_pause()), if applied.is_err() => {}
             }
         }
     }

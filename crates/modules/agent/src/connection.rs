@@ -9,6 +9,7 @@ use crate::{
 };
 use anyhow::{Context, Result};
 use charter_agent_protocol::{Assignment, CallResult, Client, HEARTBEAT_EVERY, Heartbeat, SILENCE_MAX};
+use charter_backoff::Backoff;
 use charter_module_protocol::Problem;
 use std::{convert::Infallible, sync::Arc, time::Duration};
 use tokio::{
@@ -35,15 +36,13 @@ impl Agent {
     /// Tries the servers in turn. It never gives up: even a revoked node can be enrolled again while its games run.
     pub(crate) async fn stay_connected(&self) -> Infallible {
         let mut attempt = 0;
-        let mut pause = FIRST_PAUSE;
+        let mut backoff = Backoff::new(FIRST_PAUSE, LONGEST_PAUSE);
         loop {
             let began = Instant::now();
             let result = self.attempt(attempt).await;
-            pause = if result.is_ok() || began.elapsed() > LONGEST_PAUSE {
-                FIRST_PAUSE
-            } else {
-                LONGEST_PAUSE.min(pause * 2)
-            };
+            if result.is_ok() || began.elapsed() > LONGEST_PAUSE {
+                backoff.reset();
+            }
             match result {
                 Ok(()) => tracing::info!("the node has a new key"),
                 Err(error) => {
@@ -52,8 +51,7 @@ impl Agent {
                 }
             }
             // The pauses of a fleet differ, so that it does not come back all at once.
-            let [jitter, ..] = Uuid::new_v4().into_bytes();
-            sleep(pause / 2 + pause * u32::from(jitter) / 512).await;
+            sleep(backoff.next_random_pause()).await;
         }
     }
 

@@ -2,6 +2,7 @@
 
 use crate::{rpc::explained, state::StateFolder};
 use anyhow::{Context, Result};
+use charter_backoff::Backoff;
 use charter_module_protocol::{
     Capabilities, Empty, MESSAGE_BYTES_MAX, RUNTIME_PROTOCOL, StartRequest, Task, TaskResult,
     runtime_client::RuntimeClient,
@@ -119,15 +120,17 @@ struct Supervisor {
 
 impl Supervisor {
     async fn run(self) {
-        let mut pause = FIRST_PAUSE;
+        let mut backoff = Backoff::new(FIRST_PAUSE, LONGEST_PAUSE);
         while !self.stop.is_cancelled() {
             let began = Instant::now();
             if let Err(error) = self.run_process().await {
                 tracing::warn!(runtime = self.name, "a runtime failed: {error:#}");
             }
             self.state.send_modify(|state| state.client = None);
-            pause = if began.elapsed() > LONGEST_PAUSE { FIRST_PAUSE } else { LONGEST_PAUSE.min(pause * 2) };
-            self.stop.run_until_cancelled(sleep(pause)).await;
+            if began.elapsed() > LONGEST_PAUSE {
+                backoff.reset();
+            }
+            self.stop.run_until_cancelled(sleep(backoff.next_pause())).await;
         }
     }
 

@@ -8,9 +8,9 @@ use crate::{
     replica::Replica,
     status::Source,
 };
+use charter_backoff::Backoff;
 use charter_bus_nats::{Bus, Consumer, ConsumerOptions, NatsConfig, Position, connect};
 use charter_events::Head;
-use charter_store::Backoff;
 use std::{
     pin::pin,
     sync::Arc,

@@ -6,9 +6,9 @@ use crate::{
     head_check::CHECK_MAX,
     replica::Replica,
 };
+use charter_backoff::Backoff;
 use charter_events::Offset;
 use charter_policy::Policy;
-use charter_store::Backoff;
 use std::{
     sync::Arc,
     time::{Duration, Instant},

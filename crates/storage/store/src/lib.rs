@@ -8,7 +8,6 @@
 
 pub mod as_of;
 pub mod background;
-mod backoff;
 pub mod chain;
 mod error;
 pub mod event_columns;
@@ -34,7 +33,6 @@ pub mod verify;
 mod wrapping;
 
 pub use as_of::AsOf;
-pub use backoff::Backoff;
 pub use chain::{Chain, ChainError};
 pub use error::{BoxError, Fault, FaultKind, StoreError, causes, error_chain};
 pub use limits::{

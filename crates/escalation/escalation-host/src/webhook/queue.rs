@@ -1,8 +1,8 @@
 //! Which event of a lane is sent next, and when a failed one is repeated. It reads no clock and sends nothing.
 
 use crate::webhook::failure::Failure;
+use charter_backoff::Backoff;
 use charter_events::Offset;
-use charter_store::Backoff;
 use std::{
     collections::VecDeque,
     time::{Duration, Instant},

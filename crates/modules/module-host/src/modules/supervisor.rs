@@ -8,12 +8,12 @@ use crate::modules::{
     screens,
     shared::{HostState, POLL_EVERY},
 };
+use charter_backoff::Backoff;
 use charter_commands::{AssignModule, Code, Command, ContinueUninstall, ModuleReport, ReportModule};
 use charter_control::{Freshness, Request, RequestMeta};
 use charter_events::{Namespace, Offset, Via};
 use charter_module_protocol::{Empty, StartRequest};
 use charter_policy::{Caller, InstalledModule, UninstallStage};
-use charter_store::Backoff;
 use std::{convert::Infallible, sync::Arc, time::Duration};
 use tokio::time::{Instant, sleep, timeout};
 use tokio_util::task::AbortOnDropHandle;

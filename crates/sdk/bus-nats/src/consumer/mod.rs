@@ -13,8 +13,9 @@ mod options;
 mod subscription;
 
 use crate::{Bus, BusError, message};
+use charter_backoff::Backoff;
 use charter_events::{Head, LogId, Offset, StoredEvent, Timestamp};
-use charter_store::{Backoff, BoxError, chain::Verifier};
+use charter_store::{BoxError, chain::Verifier};
 pub use options::{ConsumerError, ConsumerOptions, EventSource, Position};
 use std::{sync::Arc, time::Duration};
 use subscription::{StreamMessage, Subscription};

@@ -10,8 +10,9 @@ mod session;
 mod status_log;
 
 use crate::{Bus, BusError, Fork, stream::LogStream};
+use charter_backoff::Backoff;
 use charter_events::{LogId, Offset};
-use charter_store::{Backoff, Leadership, Store, Task, causes};
+use charter_store::{Leadership, Store, Task, causes};
 use session::{Session, SessionError};
 use status_log::StatusLog;
 use std::{num::NonZeroU64, sync::Arc, time::Duration};

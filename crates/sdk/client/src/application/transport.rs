@@ -2,6 +2,7 @@
 
 use super::error::{Error, ErrorKind};
 use crate::{client::Client, error::Error as ClientError, request::Request, response::Metadata};
+use charter_backoff::Backoff;
 use reqwest::{
     StatusCode,
     header::{HeaderMap, HeaderName, RETRY_AFTER},
@@ -29,7 +30,7 @@ pub(super) struct Retries {
 
 impl Retries {
     /// Returns the pause before the next attempt, or `None` if there is to be none.
-    fn pause(self, error: &Error, earlier_retries: u32) -> Option<Duration> {
+    fn pause(self, error: &Error, earlier_retries: u32, backoff: &mut Backoff) -> Option<Duration> {
         if error.kind() != ErrorKind::Unavailable || earlier_retries >= self.count {
             return None;
         }
@@ -37,13 +38,8 @@ impl Retries {
         if error.status() == Some(StatusCode::PAYLOAD_TOO_LARGE) {
             return None;
         }
-        if let Some(asked) = error.retry_after() {
-            return (asked <= self.max_wait).then_some(asked);
-        }
-        let longest = FIRST_PAUSE.saturating_mul(2_u32.saturating_pow(earlier_retries)).min(self.max_wait);
-        // The random part keeps clients that failed together from returning together.
-        let [random, ..] = Uuid::new_v4().into_bytes();
-        Some(longest - longest / 512 * u32::from(random))
+        let pause = backoff.next_random_pause();
+        error.retry_after().map_or(Some(pause), |asked| (asked <= self.max_wait).then_some(asked))
     }
 }
 
@@ -83,12 +79,13 @@ impl Transport {
             request = request.header(IDEMPOTENCY_KEY, Uuid::now_v7().to_string());
         }
         let mut retries = 0;
+        let mut backoff = Backoff::new(FIRST_PAUSE, self.retries.max_wait);
         loop {
             let error = match self.attempt(request.clone(), &fits).await {
                 Ok(body) => return Ok(body),
                 Err(error) => error,
             };
-            let Some(pause) = self.retries.pause(&error, retries) else { return Err(error) };
+            let Some(pause) = self.retries.pause(&error, retries, &mut backoff) else { return Err(error) };
             tokio::time::sleep(pause).await;
             retries += 1;
         }

@@ -1,4 +1,4 @@
-//! The pause before a retry. It doubles up to a limit.
+//! The pause before a retry. It doubles up to a limit. Must not know what is retried.
 
 use std::{
     hash::{BuildHasher, RandomState},
