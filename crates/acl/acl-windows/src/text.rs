@@ -2,6 +2,7 @@
 
 use crate::abbreviations::is_stand_in;
 use charter_acl::Error;
+use charter_read_file::{UTF_8, UTF_16BE, UTF_16LE, decode_text};
 use charter_replace_file::{Access, replace_file};
 use charter_security_descriptor::{Descriptor, Sid};
 use std::{
@@ -49,16 +50,17 @@ impl Encoding {
             _ if first_zero.is_some() => Self::Utf16Le,
             _ => Self::Utf8,
         };
-        let (pairs, rest) = bytes.as_chunks();
-        let utf16 = |unit: fn([u8; 2]) -> u16| {
-            char::decode_utf16(pairs.iter().copied().map(unit)).map(Result::ok).collect::<Option<String>>()
+        let unmarked = match encoding {
+            Self::Utf8 => UTF_8,
+            Self::Utf16Le => UTF_16LE,
+            Self::Utf16Be => UTF_16BE,
         };
-        let text = match encoding {
-            Self::Utf8 => String::from_utf8(bytes.to_vec()).ok(),
-            Self::Utf16Le => utf16(u16::from_le_bytes).filter(|_| rest.is_empty()),
-            Self::Utf16Be => utf16(u16::from_be_bytes).filter(|_| rest.is_empty()),
-        };
-        text.map(|text| (encoding, text)).ok_or("the file is neither UTF-8 nor UTF-16: save it as UTF-8")
+        let mut text = decode_text(bytes.to_vec(), unmarked)
+            .map_err(|_| "the file is neither UTF-8 nor UTF-16: save it as UTF-8")?;
+        if bytes.starts_with(&encoding.encode("\u{feff}")) {
+            text.insert(0, '\u{feff}');
+        }
+        Ok((encoding, text))
     }
 
     pub(crate) fn encode(self, text: &str) -> Vec<u8> {

@@ -5,72 +5,15 @@ use crate::{
     rows::Table,
     table::{COLUMNS_MAX, Cells, InvalidList, Line, LineFault, plain_text, text_of_bytes, trimmed},
 };
-use std::io::{Read, Take};
+use charter_import_files::{RecordTooLong, Records, SEPARATORS};
 
-const SEPARATORS: [u8; 4] = *b",;\t|";
 /// How many lines and bytes from the beginning are searched for the headings.
 const SEARCHED_LINES: usize = 10;
 const SEARCHED_BYTES: usize = 256 * 1024;
-/// A cell with 100,000 distinguished names fits. The limit keeps an open quote from copying the rest of the file.
-const RECORD_BYTES_MAX: u64 = 16 * 1024 * 1024;
 
-/// Reads one record after the other into the same memory.
-struct Reader<'a> {
-    text: &'a str,
-    csv: csv::Reader<Take<&'a [u8]>>,
-    record: csv::StringRecord,
-    /// The line in which the record begins.
-    line: u64,
-    /// The record as the file has it.
-    source: &'a str,
-}
-
-impl<'a> Reader<'a> {
-    fn new(text: &'a str, separator: u8) -> Self {
-        let csv = csv::ReaderBuilder::new()
-            .delimiter(separator)
-            .has_headers(false)
-            .flexible(true)
-            .from_reader(text.as_bytes().take(RECORD_BYTES_MAX));
-        Self { text, csv, record: csv::StringRecord::new(), line: 0, source: "" }
-    }
-
-    /// Moves to the next record that is not blank. Returns false at the end of the text.
-    fn advance(&mut self) -> Result<bool, InvalidList> {
-        loop {
-            let start = self.csv.position().clone();
-            self.csv.get_mut().set_limit(RECORD_BYTES_MAX);
-            let read = self.csv.read_record(&mut self.record);
-            let rest =
-                usize::try_from(start.byte()).ok().and_then(|at| self.text.get(at..)).unwrap_or_default();
-            self.line = start.line() + rest.bytes().take_while(|byte| *byte == b'\n').count() as u64;
-            // Text in memory fails to be read only if the limit has cut a character in two.
-            let has_record =
-                read.ok().filter(|_| self.csv.get_ref().limit() > 0).ok_or(InvalidList::Malformed {
-                    line: self.line,
-                    cause: "a quote is not closed, or the line has more than 16 MiB",
-                })?;
-            let length = usize::try_from(self.csv.position().byte() - start.byte()).unwrap_or_default();
-            self.source = rest.get(..length).unwrap_or_default();
-            if !has_record || self.cells().any(|cell| !cell.is_empty()) {
-                return Ok(has_record);
-            }
-        }
-    }
-
-    fn cells(&self) -> impl Iterator<Item = &str> {
-        self.record.iter().map(trimmed)
-    }
-
-    /// A quote that is not closed swallows the lines below it.
-    fn has_open_quote(&self) -> bool {
-        self.source.trim().contains('\n') && self.source.matches('"').count() % 2 == 1
-    }
-
-    /// Windows PowerShell and Excel begin a file with such a line, and a chat puts two of them around a table.
-    fn is_for_programs(&self) -> bool {
-        let first = self.cells().next().unwrap_or_default();
-        ["#TYPE ", "sep=", "```"].iter().any(|start| first.starts_with(start))
+impl From<RecordTooLong> for InvalidList {
+    fn from(RecordTooLong { line }: RecordTooLong) -> Self {
+        Self::Malformed { line, cause: RecordTooLong::CAUSE }
     }
 }
 
@@ -81,11 +24,11 @@ pub(crate) struct Record {
 
 /// Returns the records that are not blank, of a text that is shorter than the limit of a record.
 pub(crate) fn records(text: &str, separator: u8) -> impl Iterator<Item = Record> {
-    let mut reader = Reader::new(text, separator);
+    let mut reader = Records::new(text, separator, trimmed);
     std::iter::from_fn(move || {
         reader.advance().ok().filter(|has_record| *has_record)?;
         let cells = reader.cells().take(COLUMNS_MAX + 1).map(str::to_owned).collect();
-        Some(Record { line: reader.line, cells })
+        Some(Record { line: reader.line(), cells })
     })
 }
 
@@ -120,21 +63,21 @@ fn find_headings(text: &str, choices: &[ColumnChoice]) -> Option<HeadingLine> {
 
 pub(crate) fn read(text: &str, options: &ReadOptions<'_>) -> Result<Table, InvalidList> {
     let heading_line = find_headings(text, options.choices).ok_or(InvalidList::NoHeadings)?;
-    let mut reader = Reader::new(text, heading_line.separator);
+    let mut reader = Records::new(text, heading_line.separator, trimmed);
     let mut table = Table::default();
     let mut headings: Vec<String> = Vec::new();
     while reader.advance()? {
         if reader.has_open_quote() {
-            return Err(InvalidList::Malformed { line: reader.line, cause: "a quote is not closed" });
+            return Err(InvalidList::Malformed { line: reader.line(), cause: "a quote is not closed" });
         }
-        if reader.record.len() > COLUMNS_MAX {
+        if reader.cell_count() > COLUMNS_MAX {
             return Err(InvalidList::TooMany { limit: COLUMNS_MAX, what: "columns" });
         }
         if reader.is_for_programs() || reader.cells().eq(headings.iter().map(String::as_str)) {
             continue;
         }
-        match reader.line.cmp(&heading_line.line) {
-            std::cmp::Ordering::Less => table.title_lines.push(reader.line),
+        match reader.line().cmp(&heading_line.line) {
+            std::cmp::Ordering::Less => table.title_lines.push(reader.line()),
             std::cmp::Ordering::Equal => {
                 headings = reader.cells().map(str::to_owned).collect();
                 let column = |(position, heading): (usize, &String)| {
@@ -147,15 +90,15 @@ pub(crate) fn read(text: &str, options: &ReadOptions<'_>) -> Result<Table, Inval
             std::cmp::Ordering::Greater => {
                 let read =
                     fits(&reader, &headings).map(|()| kept_cells(&reader, &mut table.columns, options));
-                table.add(Line { number: reader.line, read })?;
+                table.add(Line { number: reader.line(), read })?;
             }
         }
     }
     Ok(table)
 }
 
-fn fits(reader: &Reader<'_>, headings: &[String]) -> Result<(), LineFault> {
-    let record = &reader.record;
+fn fits(reader: &Records<'_>, headings: &[String]) -> Result<(), LineFault> {
+    let record = reader.untrimmed();
     // The cell that a short line lacks may be the cell that says "disabled".
     let lacks_cell = headings.iter().skip(record.len()).any(|heading| !heading.is_empty());
     let mut surplus = (headings.len()..record.len()).filter_map(|position| record.get(position));
@@ -166,10 +109,10 @@ fn fits(reader: &Reader<'_>, headings: &[String]) -> Result<(), LineFault> {
     }
 }
 
-fn kept_cells(reader: &Reader<'_>, columns: &mut [Column], options: &ReadOptions<'_>) -> Cells {
+fn kept_cells(reader: &Records<'_>, columns: &mut [Column], options: &ReadOptions<'_>) -> Cells {
     let mut cells = Cells::default();
     for column in columns.iter_mut().filter(|column| column.kept != Kept::Nothing || column.is_blank) {
-        let cell = reader.record.get(column.position).unwrap_or_default();
+        let cell = reader.untrimmed().get(column.position).unwrap_or_default();
         if trimmed(cell).is_empty() {
             continue;
         }

@@ -7,11 +7,13 @@ mod columns;
 mod csv;
 mod formula;
 mod json;
+mod records;
 
 pub use columns::Columns;
 pub use csv::{list_items, read_csv};
 pub use formula::{escape_formula, unescape_formula};
 pub use json::read_json;
+pub use records::{RecordTooLong, Records, SEPARATORS};
 
 use serde_json::{Map, Value};
 

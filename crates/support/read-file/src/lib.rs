@@ -1,5 +1,10 @@
 //! Reads a file up to a limit. Above the limit, the error has the kind [`io::ErrorKind::FileTooLarge`].
-//! Must not know any format.
+//! It also decodes text. Must not know any format.
+
+mod text;
+
+pub use encoding_rs::{UTF_8, UTF_16BE, UTF_16LE};
+pub use text::{NotText, decode_text};
 
 use std::{
     fs::File,

@@ -2,6 +2,7 @@
 //! An error names a line, and never what the line contains.
 
 use crate::error::{Error, Result, invalid};
+use charter_read_file::{UTF_8, decode_text};
 use std::{collections::BTreeMap, fmt, io::Read, path::Path};
 
 /// The most bytes of the values of a class, in canonical form.
@@ -165,15 +166,8 @@ fn unquote(text: &str) -> Result<&str, &'static str> {
 
 /// Windows editors and PowerShell write a byte order mark, often with UTF-16.
 fn decode(bytes: &[u8]) -> Result<String> {
-    let utf16 = |rest: &[u8], unit: fn([u8; 2]) -> u16| match rest.as_chunks() {
-        (units, []) => char::decode_utf16(units.iter().copied().map(unit)).map(Result::ok).collect(),
-        _ => None,
-    };
-    let text = match bytes {
-        [0xFF, 0xFE, rest @ ..] => utf16(rest, u16::from_le_bytes),
-        [0xFE, 0xFF, rest @ ..] => utf16(rest, u16::from_be_bytes),
-        [0xEF, 0xBB, 0xBF, rest @ ..] | rest => String::from_utf8(rest.to_vec()).ok(),
-    };
-    text.filter(|text: &String| !text.contains('\0'))
-        .ok_or_else(|| Error::Invalid("the file is not text in UTF-8: save it in that encoding".into()))
+    match decode_text(bytes.to_vec(), UTF_8) {
+        Ok(text) if !text.contains('\0') => Ok(text),
+        _ => Err(Error::Invalid("the file is not text in UTF-8: save it in that encoding".into())),
+    }
 }
