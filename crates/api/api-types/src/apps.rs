@@ -89,6 +89,10 @@ pub struct AppNode {
     /// Why it can't apply the current version.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub problem: Option<String>,
+    /// The version that the problem is about, if the node has refused one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub refused_version: Option<String>,
     /// Whether its sequence is below the current one, or it has a problem.
     pub behind: bool,
     /// Whether its last heartbeat is older than its lease, so that it has probably stopped.

@@ -7,7 +7,7 @@ use crate::{
 };
 use anyhow::{Result, bail};
 use charter_backoff::Backoff;
-use charter_deploy_bucket::{App, Current, Error};
+use charter_deploy_bucket::{App, Current, Error, VersionId};
 use std::{sync::Arc, time::Duration};
 use tokio::sync::{Notify, watch};
 
@@ -21,6 +21,17 @@ pub(crate) struct Status {
     pub(crate) running: Option<Arc<RunningVersion>>,
     /// Why the node is not on the current version. An outage of the bucket is no such reason: all nodes share it.
     pub(crate) problem: Option<String>,
+    pub(crate) refused: Option<VersionId>,
+}
+
+/// The context of an error for which a version is to blame.
+#[derive(Debug, Clone)]
+struct Refused(VersionId);
+
+impl std::fmt::Display for Refused {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        write!(f, "version {} is refused", self.0)
+    }
 }
 
 impl Status {
@@ -140,7 +151,7 @@ impl VersionWatcher {
             ),
             (Some(wanted), _) => wanted,
         };
-        let refused = format!("version {} is refused", wanted.version);
+        let refused = Refused(wanted.version.clone());
         let version = app
             .load(&wanted.version)
             .await
@@ -149,7 +160,7 @@ impl VersionWatcher {
         let built =
             tokio::task::spawn_blocking(move || builder.build(wanted, &version, before.as_deref())).await?;
         let running = Some(Arc::new(built.map_err(|error| error.context(refused))?));
-        self.status.send_replace(Status { running, problem: None });
+        self.status.send_replace(Status { running, problem: None, refused: None });
         self.hurry.notify_one();
         Ok(())
     }
@@ -162,7 +173,11 @@ impl VersionWatcher {
             if let Some(problem) = &problem {
                 tracing::error!("the node is not ready: {problem}");
             }
-            self.status.send_modify(|status| status.problem = problem);
+            let refused = error.and_then(|error| error.downcast_ref::<Refused>()).map(|it| it.0.clone());
+            self.status.send_modify(|status| {
+                status.problem = problem;
+                status.refused = refused;
+            });
             self.hurry.notify_one();
         }
     }

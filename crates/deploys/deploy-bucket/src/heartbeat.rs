@@ -20,6 +20,9 @@ pub struct Heartbeat {
     pub sequence: u64,
     /// Why it can't apply the current version. It is not ready then.
     pub problem: Option<String>,
+    /// The version that the problem is about, if the node has refused one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub refused: Option<VersionId>,
     /// How other nodes reach it.
     pub peer: Peer,
 }

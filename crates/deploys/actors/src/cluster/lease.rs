@@ -61,6 +61,7 @@ impl Lease {
             version: current.map(|current| current.version.clone()),
             sequence: current.map_or(0, |current| current.sequence),
             problem: status.problem.clone(),
+            refused: status.refused.clone(),
             peer: self.peer.clone(),
         };
         let bytes = serde_json::to_vec(&heartbeat).map_err(|error| Error::Invalid(error.to_string()))?;

@@ -61,8 +61,16 @@ async fn versions_that_nodes_run_stay(app: App) {
         Peer { address: "127.0.0.1:1".into(), certificate: String::new(), secret_digest: Digest::of(b"") };
     let name = "behind".into();
     let version = Some(id(X));
-    let heartbeat =
-        Heartbeat { name, beat: 1, lease_milliseconds: 1, version, sequence: 1, problem: None, peer };
+    let heartbeat = Heartbeat {
+        name,
+        beat: 1,
+        lease_milliseconds: 1,
+        version,
+        sequence: 1,
+        problem: None,
+        refused: None,
+        peer,
+    };
     let [behind, other] = [1, 2].map(|byte| app.heartbeat_key(&NodeId::from([byte; 16])));
     app.bucket().put(&behind, serde_json::to_vec(&heartbeat).unwrap().into()).await.unwrap();
     app.bucket().put(&other, "not a heartbeat".into()).await.unwrap();

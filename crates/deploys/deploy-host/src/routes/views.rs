@@ -92,6 +92,7 @@ pub(crate) async fn nodes(app: &App, sequence: u64, now: Timestamp) -> Result<Ve
                 version: heartbeat.version.map(|version| version.to_string()),
                 sequence: heartbeat.sequence,
                 problem: heartbeat.problem,
+                refused_version: heartbeat.refused.map(|version| version.to_string()),
                 last_seen,
             }
         });

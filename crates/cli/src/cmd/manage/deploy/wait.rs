@@ -78,9 +78,9 @@ async fn watch(client: &Client, deployed: &DeployResult, seconds: u32) -> Outcom
 fn late_nodes(nodes: &[AppNode], current_sequence: u64, deployed: &DeployResult) -> Outcome<Vec<String>> {
     let is_replaced = current_sequence > deployed.sequence;
     let late = nodes.iter().filter(|node| node.sequence < deployed.sequence || (node.behind && !is_replaced));
-    late.map(|AppNode { name, sequence, problem, .. }| match problem {
+    late.map(|AppNode { name, sequence, problem, refused_version, .. }| match problem {
         // Until its next heartbeat, a node still reports its problem with the version before.
-        Some(problem) if problem.contains(&deployed.version) => {
+        Some(problem) if refused_version.as_ref() == Some(&deployed.version) => {
             Err(Failure::error(printable(&format!("node {name}: {problem}"))))
         }
         Some(problem) => Ok(printable(&format!("node {name} is at sequence {sequence}: {problem}"))),
