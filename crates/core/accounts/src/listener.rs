@@ -57,7 +57,10 @@ impl Accounts {
     async fn send_notice(&self, mut notice: SecurityNotice) {
         let names = self.profile(notice.user).await;
         let previous = match &notice.previous_profile {
-            Some(previous) => self.decrypt_profile(notice.user, previous).await.ok().flatten(),
+            Some(previous) => self.decrypt_profile(notice.user, previous).await.unwrap_or_else(|error| {
+                tracing::warn!(user = %notice.user, ?error, "a notice can't reach the user's previous address");
+                None
+            }),
             None => None,
         };
         let address = |names: Option<&charter_events::Profile>| names.and_then(|names| names.email.clone());

@@ -53,14 +53,21 @@ pub async fn by_grants(after: &AuthenticatedRequest, issued: &[GrantId]) -> Opti
         let issued: BTreeSet<GrantId> = issued.iter().copied().collect();
         async move { issued.into_iter().filter(|id| after.policy.may_overrule_deny(*id)).collect::<Vec<_>>() }
     };
-    let suspects = run_part(after, select).await.ok()?;
+    // The command has been made, so a search that is too costly must not fail its response.
+    let Ok(suspects) = run_part(after, select).await else { return None };
     if suspects.is_empty() {
         return Some(Vec::new());
     }
     let policy = Arc::clone(&after.policy);
     let now = after.now;
     let compare = move || policy.denies_overruled_by(&suspects, now, SUMMARY_STEPS_MAX);
-    let mut denies = after.app.control.run_comparison(after.share, compare).await.ok()??;
+    let mut denies = match after.app.control.run_comparison(after.share, compare).await {
+        Ok(denies_within_limit) => denies_within_limit?,
+        Err(error) => {
+            tracing::debug!(?error, "the denies that new grants overrule are not known");
+            return None;
+        }
+    };
     denies.retain(|deny| !issued.contains(deny));
     Some(denies)
 }

@@ -1,7 +1,10 @@
 //! Watches whether the installation that a take-over would replace still makes changes.
 
 use super::{args::Args, backup_files::BackupFiles, sources::old_store_location};
-use crate::exit::{Exit, Failure};
+use crate::{
+    exit::{Exit, Failure, Outcome, ResultExt},
+    output::to_stderr,
+};
 use charter_bus_nats::connect;
 use charter_events::{LogId, Offset};
 use charter_server::{
@@ -52,40 +55,55 @@ pub(super) fn still_running(growth: &str) -> Failure {
     .hint("if you can't reach them, add `--even-if-running`: their latest changes are then lost")
 }
 
-/// A source that does not answer is left out here, because the search for later events reports it.
+/// A source that does not answer is left out, with a warning.
 async fn last_events(
     args: &Args,
     location: &StoreLocation,
     backup: &BackupFiles,
 ) -> BTreeMap<&'static str, u64> {
     let log_id = backup.log_id();
-    let head_file =
-        head_in_folder(location.data_folder()).ok().flatten().filter(|head| head.log_id == log_id);
     let sources = [
-        ("the place of the backups", last_in_place(backup).await.map(Offset::get)),
+        ("the place of the backups", last_in_place(backup).await),
         ("the stream", last_in_stream(args, log_id).await),
-        ("the old store", last_in_old_store(args, location).await.map(Offset::get)),
-        ("the data folder", head_file.map(|head| head.offset.get())),
+        ("the old store", last_in_old_store(args, location).await),
+        ("the data folder", last_in_folder(location, log_id)),
     ];
-    sources.into_iter().filter_map(|(source, last)| Some((source, last?))).collect()
+    let mut last_events = BTreeMap::new();
+    for (source, last) in sources {
+        match last {
+            Ok(last) => last_events.extend(last.map(|last| (source, last))),
+            Err(failure) => to_stderr(&format!(
+                "warning: {source} does not show whether the old installation still runs: {}",
+                failure.message
+            )),
+        }
+    }
+    last_events
 }
 
-async fn last_in_place(backup: &BackupFiles) -> Option<Offset> {
-    let installation = backup.place.as_ref()?.place.installation(backup.log_id()).await.ok()?;
+async fn last_in_place(backup: &BackupFiles) -> Outcome<Option<u64>> {
+    let Some(found) = &backup.place else { return Ok(None) };
+    let installation = found.place.installation(backup.log_id()).await.context("read it")?;
     let parts = installation.segments_of(installation.timelines.current());
     let of_backups = installation.backups_to_try(None).first().map(|newest| newest.offset);
-    parts.iter().map(|part| part.last).chain(of_backups).max()
+    Ok(parts.iter().map(|part| part.last).chain(of_backups).max().map(Offset::get))
 }
 
-async fn last_in_stream(args: &Args, log_id: LogId) -> Option<u64> {
-    let bus = connect(&args.nats.config("charter system restore").ok()??).await.ok()?;
-    Some(bus.stream_state(log_id).await.ok()??.last)
+async fn last_in_stream(args: &Args, log_id: LogId) -> Outcome<Option<u64>> {
+    let Some(config) = args.nats.config("charter system restore")? else { return Ok(None) };
+    let bus = connect(&config).await.context("connect to it")?;
+    Ok(bus.stream_state(log_id).await.context("read it")?.map(|state| state.last))
 }
 
-async fn last_in_old_store(args: &Args, target: &StoreLocation) -> Option<Offset> {
-    let address = args.old_store.as_ref().and_then(SecretArg::given)?;
-    let opened = old_store_location(address, target).ok()?.open(Access::ReadOnly).await.ok()?;
+async fn last_in_old_store(args: &Args, target: &StoreLocation) -> Outcome<Option<u64>> {
+    let Some(address) = args.old_store.as_ref().and_then(SecretArg::given) else { return Ok(None) };
+    let opened = old_store_location(address, target)?.open(Access::ReadOnly).await?;
     let head = opened.store.head().await;
     opened.close().await;
-    Some(head.ok()?.offset)
+    Ok(Some(head.context("read it")?.offset.get()))
+}
+
+fn last_in_folder(location: &StoreLocation, log_id: LogId) -> Outcome<Option<u64>> {
+    let head = head_in_folder(location.data_folder()).context("read it")?;
+    Ok(head.filter(|head| head.log_id == log_id).map(|head| head.offset.get()))
 }

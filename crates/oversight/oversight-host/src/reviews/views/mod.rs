@@ -37,7 +37,8 @@ pub(crate) async fn reviews(
         let count = |request: AuthenticatedRequest| async move {
             request.policy.access_review(id).map(|review| counts(&request, review))
         };
-        let counts = run_part(request, count).await.ok().flatten();
+        // A review that is too large for the budget of work is shown as not counted.
+        let counts = run_part(request, count).await.unwrap_or(None);
         shown.extend(request.policy.access_review(id).map(|review| convert(request, review, counts, &names)));
     }
     shown
