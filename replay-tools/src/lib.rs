@@ -24,7 +24,6 @@ mod replay;
 pub mod review_evidence;
 pub mod roll_forward;
 pub mod secrets;
-pub mod simulate;
 pub mod verify;
 pub mod verify_file;
 

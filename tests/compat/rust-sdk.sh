@@ -18,6 +18,6 @@ cp crates/sdk/client/tests/client/server.rs "$tests"
 # A test compares the README's example with its own source, so it needs the README of its release.
 git show "$previous:crates/sdk/client/README.md" >"$tests/README.txt"
 sed -i.before 's|"../../README.md"|"README.txt"|' "$tests"/*.rs
-# The upgrade step "The SDKs match a response only by its echo" applies to the server that this test imitates.
-sed -i.before 's|x-request-id|charter-echo|g' "$tests/connections.rs"
+# These are the upgrade steps of CHANGELOG.md, as a user of the SDK would take them.
+patch --silent --strip=1 --directory="$tests" <tests/compat/rust-sdk-upgrade.patch
 cargo test --quiet "$@" --test earlier

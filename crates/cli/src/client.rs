@@ -6,7 +6,7 @@ mod notices;
 mod preview;
 
 use crate::exit::{Exit, Failure, Outcome, ResultExt};
-use charter_api_types::{Secret, SetupState};
+use charter_api_types::{List, Secret, SetupState};
 use charter_client::{BuildError, Error, Method, Prover, Request, Response, header};
 pub(crate) use failures::failure_of;
 use notices::Notices;
@@ -34,6 +34,13 @@ pub(crate) struct Rows {
     pub(crate) unknown: Vec<charter_api_types::UnknownSpan>,
     /// For the history: the names in the filters that others have had too.
     pub(crate) reused_names: Vec<charter_api_types::ReusedName>,
+}
+
+impl Rows {
+    /// Parses the rows as one of the API's types.
+    pub(crate) fn parse<T: DeserializeOwned>(&self) -> Outcome<Vec<T>> {
+        self.rows.iter().map(typed).collect()
+    }
 }
 
 #[derive(serde::Deserialize)]
@@ -71,10 +78,14 @@ impl ApiResponse {
         Self { body: Value::Null, etag }
     }
 
+    /// Returns the rows of a list as the server sent them.
+    pub(crate) fn items(&self) -> Outcome<Vec<Value>> {
+        Ok(self.parse::<List<Value>>()?.items)
+    }
+
     /// Parses the body as one of the API's types.
     pub(crate) fn parse<T: DeserializeOwned>(&self) -> Outcome<T> {
-        serde_json::from_value(self.body.clone())
-            .context("understand the server's response (is it another version?)")
+        typed(&self.body)
     }
 }
 
@@ -242,10 +253,7 @@ impl Client {
 
     /// Reads a list that has no pages.
     pub(crate) async fn list_unpaged(&self, path: &str) -> Outcome<Vec<Value>> {
-        match self.get(path, &[]).await?.body.get_mut("items").map(Value::take) {
-            Some(Value::Array(items)) => Ok(items),
-            _ => Ok(Vec::new()),
-        }
+        self.get(path, &[]).await?.items()
     }
 
     /// Begins a request for [`Self::bytes`].
@@ -287,6 +295,12 @@ impl Client {
         let request = Request::new(Method::GET, "/setup").timeout(HINT_TIMEOUT);
         self.api.send::<SetupState>(request).await.is_ok_and(|response| response.body.needed)
     }
+}
+
+/// Parses what the server sent as one of the API's types. A verb computes nothing from a JSON value, because a renamed
+/// member would then silently count as absent.
+pub(crate) fn typed<T: DeserializeOwned>(sent: &Value) -> Outcome<T> {
+    T::deserialize(sent).context("understand the server's response (is it another version?)")
 }
 
 /// Builds a route. Every segment is percent-encoded, so that it can't change the path.

@@ -2,8 +2,9 @@
 
 use crate::{
     app::App,
-    exit::{Cause, Failure, NameKind},
+    exit::{Cause, Failure, NameKind, Outcome},
 };
+use charter_api_types::{Group, Permission, Role, User};
 use clap::Command;
 
 const COMPARED_NAMES_MAX: usize = 5_000;
@@ -17,22 +18,29 @@ pub(crate) async fn with_suggestion(
 ) -> Failure {
     let Cause::Unknown(kind) = failure.cause else { return failure };
     // A user who may not read the list still needs the first failure, and not the refusal of the list.
-    let Some(known) = known_names(app, kind).await else { return failure };
+    let Ok(known) = known_names(app, kind).await else { return failure };
     match nearest(&typed_names(&program()), &known) {
         Some(meant) => failure.hint(format!("did you mean `{meant}`?")),
         None => failure,
     }
 }
 
-async fn known_names(app: &App, kind: NameKind) -> Option<Vec<String>> {
-    let (path, member) = match kind {
-        NameKind::User => ("/users", "username"),
-        NameKind::Group => ("/groups", "slug"),
-        NameKind::Role => ("/roles", "slug"),
-        NameKind::Permission => ("/permissions", "key"),
-    };
-    let rows = app.client().ok()?.list(path, &[], COMPARED_NAMES_MAX).await.ok()?.rows;
-    Some(rows.iter().filter_map(|row| row.get(member)?.as_str()).map(str::to_owned).collect())
+async fn known_names(app: &App, kind: NameKind) -> Outcome<Vec<String>> {
+    let client = app.client()?;
+    let list = async |path| client.list(path, &[], COMPARED_NAMES_MAX).await;
+    Ok(match kind {
+        NameKind::User => {
+            list("/users").await?.parse()?.into_iter().filter_map(|it: User| it.username).collect()
+        }
+        NameKind::Group => list("/groups").await?.parse()?.into_iter().map(|it: Group| it.slug).collect(),
+        NameKind::Role => list("/roles").await?.parse()?.into_iter().map(|it: Role| it.slug).collect(),
+        NameKind::Permission => list("/permissions")
+            .await?
+            .parse()?
+            .into_iter()
+            .map(|it: Permission| it.key.to_string())
+            .collect(),
+    })
 }
 
 /// Returns the arguments that are neither verbs nor flags.

@@ -66,6 +66,12 @@ impl FromStr for QualifiedSlug {
     }
 }
 
+impl From<Slug> for QualifiedSlug {
+    fn from(local: Slug) -> Self {
+        Self { home: None, local }
+    }
+}
+
 impl fmt::Display for QualifiedSlug {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match &self.home {

@@ -5,6 +5,7 @@ mod backup;
 #[cfg(test)]
 mod backup_folder;
 mod derived_data;
+mod diffs;
 mod export_import;
 #[cfg(test)]
 mod kept_backups;
@@ -15,5 +16,4 @@ mod periods;
 #[cfg(test)]
 mod roll_forward;
 mod secrets;
-mod simulation;
 mod tamper;

@@ -64,3 +64,10 @@ pub struct CeilingTerms {
     #[schema(max_items = 100)]
     pub excepts: Vec<String>,
 }
+
+impl CeilingTerms {
+    /// Names a ceiling. It still needs its permissions and whom it binds, unless it is removed.
+    pub fn new(slug: Slug, scope: impl Into<String>) -> Self {
+        Self { slug, scope: scope.into(), permissions: None, binds: None, excepts: Vec::new() }
+    }
+}

@@ -21,6 +21,8 @@ pub struct ApplicationConnection {
     pub last_refusal: Option<LastRefusal>,
     /// Programs that send a first check. They need a role `viewer` and an object type, so the list may be empty.
     pub snippets: Vec<Snippet>,
+    /// For each language of the snippets that has an SDK: shell commands that install the SDK from `CHARTER_URL`.
+    pub install_commands: std::collections::BTreeMap<String, String>,
 }
 
 /// A check that an application has sent.

@@ -9,29 +9,8 @@ use utoipa::ToSchema;
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 #[schema(example = json!({"user": "alice", "permission": "minecraft.server.read", "type": "server"}))]
-pub struct FilterRequest {
-    /// The id, username or external id of the user. Without it, the request is about the caller.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub user: Option<String>,
-    /// The permission key.
-    #[schema(value_type = String)]
-    pub permission: PermissionKey,
-    /// The type of the objects.
-    #[serde(rename = "type")]
-    #[schema(example = "server")]
-    pub object_type: String,
-    /// A folder, as `folder:<id or external id>`. The filter then selects only what lies below it, at any depth.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub within: Option<String>,
-}
-
-/// A request for the condition that selects the objects of a type on which a user has a permission.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-#[schema(example = json!({"user": "alice", "permission": "minecraft.server.read", "type": "server"}))]
-#[schema(as = FilterRequest)]
 #[non_exhaustive]
-pub struct ContainerFilterRequest {
+pub struct FilterRequest {
     /// The id, username or external id of the user. Without it, the request is about the caller.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub user: Option<String>,
@@ -56,10 +35,16 @@ pub struct ContainerFilterRequest {
 }
 
 impl FilterRequest {
-    /// Says that the caller reads [`FilterResponse::container_parents`].
-    pub fn with_containers(self) -> ContainerFilterRequest {
-        let Self { user, permission, object_type, within } = self;
-        ContainerFilterRequest { user, permission, object_type, within, containers: true, parent_types: None }
+    /// Creates a request about the caller and all objects of a type.
+    pub fn new(permission: PermissionKey, object_type: impl Into<String>) -> Self {
+        Self {
+            user: None,
+            permission,
+            object_type: object_type.into(),
+            within: None,
+            containers: false,
+            parent_types: None,
+        }
     }
 }
 

@@ -1,10 +1,11 @@
 //! Writes that state the goal: what should hold, whatever holds now.
 
 use crate::{
+    change_items::ChangeItem,
     common::{clearable, is_false, required},
-    grants::GrantCreate,
+    item_list::counted_items,
 };
-use charter_events::{DisplayName, ExternalId, ObjectType, Offset, Slug};
+use charter_events::{DisplayName, Offset, PermissionKey};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 use uuid::Uuid;
@@ -31,114 +32,46 @@ pub struct ObjectPut {
     pub inherits: Option<bool>,
 }
 
-/// An object among the changes of a request. An absent member stays as it is, or gets its default in a new object.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-pub struct ObjectItem {
-    /// The type of the object.
-    #[serde(rename = "type")]
-    #[schema(value_type = String, example = "server")]
-    pub object_type: ObjectType,
-    /// The key of the object in your application.
-    #[schema(value_type = String, max_length = 256, example = "s1")]
-    pub external_id: ExternalId,
-    /// The display name. The default is the external id.
-    #[serde(default, deserialize_with = "required", skip_serializing_if = "Option::is_none")]
-    #[schema(value_type = Option<String>, nullable = false, max_length = 128)]
-    pub name: Option<DisplayName>,
-    /// The folder, as `folder:<id or external id>`, or null for the top level, which is the default.
-    #[serde(default, deserialize_with = "clearable", skip_serializing_if = "Option::is_none")]
-    #[schema(value_type = Option<String>, example = "folder:eu")]
-    pub parent: Option<Option<String>>,
-    /// The id, username or external id of the owner. The default is the caller.
-    #[serde(default, deserialize_with = "required", skip_serializing_if = "Option::is_none")]
-    #[schema(nullable = false, example = "alice")]
-    pub owner: Option<String>,
-    /// Whether the object takes the grants of the folders above it. The default is true.
-    #[serde(default, deserialize_with = "required", skip_serializing_if = "Option::is_none")]
-    #[schema(nullable = false)]
-    pub inherits: Option<bool>,
-}
-
-/// A person among the changes of a request. An absent name stays as it is.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-pub struct UserItem {
-    /// The key of the user in your application.
-    #[schema(value_type = String, max_length = 256, example = "u-17")]
-    pub external_id: ExternalId,
-    /// The username. A new user without one gets a generated one.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[schema(value_type = Option<String>, max_length = 128)]
-    pub username: Option<Slug>,
-    /// The display name.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[schema(value_type = Option<String>, max_length = 128)]
-    pub display_name: Option<DisplayName>,
-}
-
-/// A group among the changes of a request.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-pub struct GroupItem {
-    /// The unique name of the group.
-    #[schema(value_type = String, max_length = 128, example = "editors")]
-    pub slug: Slug,
-    /// The display name. The default is the slug.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[schema(value_type = Option<String>, max_length = 128)]
-    pub name: Option<DisplayName>,
-}
-
-/// A membership among the changes of a request.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-pub struct MemberItem {
-    /// The id or slug of the group.
-    pub group: String,
-    /// The id, username or external id of the user.
-    pub user: String,
-}
-
-/// One thing that should exist as described, or with `remove` should not exist. It has exactly one of `user`, `group`,
-/// `member`, `object` and `grant`.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-pub struct ChangeItem {
-    /// A person, known by their external id.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub user: Option<UserItem>,
-    /// A group, known by its slug.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub group: Option<GroupItem>,
-    /// A user in a group.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub member: Option<MemberItem>,
-    /// An object, known by its type and external id.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub object: Option<ObjectItem>,
-    /// A grant, known by all of its members but its times.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub grant: Option<GrantCreate>,
-    /// Whether it should not exist.
-    #[serde(default, skip_serializing_if = "is_false")]
-    pub remove: bool,
-}
-
 /// Changes that are all made, or none.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
+#[non_exhaustive]
 pub struct ChangesRequest {
     /// The items, 1 to 1,000. Each may name what an earlier one creates.
+    #[serde(deserialize_with = "counted_items")]
     #[schema(min_items = 1, max_items = 1000)]
     pub changes: Vec<ChangeItem>,
     /// Whether to say only what each item would do.
     #[serde(default, skip_serializing_if = "is_false")]
     pub dry_run: bool,
+    /// For an integration that acts for a user: the check by which it guards the items.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub check: Option<GuardingCheck>,
+}
+
+impl ChangesRequest {
+    /// Creates the request that makes these changes.
+    pub const fn new(changes: Vec<ChangeItem>) -> Self {
+        Self { changes, dry_run: false, check: None }
+    }
+}
+
+/// A check that takes the place of Charter's guards. If the user who is acted for passes it, the items are decided with
+/// the integration's own permissions. They stay in the object's nearest home, and change no ceiling, home or user. The
+/// check must hold for as long as the access that the items give.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct GuardingCheck {
+    /// The permission that the user must have.
+    #[schema(value_type = String, example = "docs.team.lead")]
+    pub permission: PermissionKey,
+    /// The object on which they must have the permission, as `<type>:<id or external id>`.
+    #[schema(example = "team:7")]
+    pub object: String,
 }
 
 /// What an item did.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Serialize, Deserialize, ToSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum ItemOutcome {
     /// It did not exist before.
@@ -158,14 +91,41 @@ pub enum ItemOutcome {
 pub struct ItemResult {
     /// What the item did.
     pub outcome: ItemOutcome,
-    /// The id of the user, group, object or grant. Absent for a membership, after a removal, in a repeated request and
-    /// in a dry run.
+    /// The id of the user, group, role, object or grant. Absent for a membership, after a removal, in a repeated
+    /// request and in a dry run.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub id: Option<Uuid>,
     /// The members of the item that differed.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub changed: Vec<String>,
+    /// True if a customer's member is removed, and may still have groups, allows or objects there. Send the item again
+    /// as the integration itself, until this member is absent.
+    #[serde(default, skip_serializing_if = "is_false")]
+    #[schema(required = false)]
+    pub unfinished: bool,
+    /// What a `leaver` still has in the home, because the caller could not take it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub left_behind: Option<LeftBehind>,
+    /// False if the item asked for an active user, and another caller has suspended or deleted that user. An
+    /// application lifts only its own suspensions and deletions. Otherwise absent.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub active: Option<bool>,
+}
+
+/// How much a user who was removed from a home still has there.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct LeftBehind {
+    /// The objects that the caller or the heir can't reach, for example because their inheritance is off.
+    pub objects: u64,
+    /// The allows that the caller may not revoke.
+    pub grants: u64,
+    /// The groups from which the caller may not remove the user.
+    pub groups: u64,
+    /// The eligibilities that the caller may not withdraw.
+    pub eligibilities: u64,
 }
 
 /// The result of changes.

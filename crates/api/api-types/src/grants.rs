@@ -120,6 +120,23 @@ pub struct GrantCreate {
     pub child_types: Option<ChildTypes>,
 }
 
+impl GrantCreate {
+    /// Creates an allow without an end. It still needs its role or its permissions.
+    pub fn new(subject: impl Into<String>, scope: impl Into<String>) -> Self {
+        Self {
+            subject: subject.into(),
+            role: None,
+            permissions: None,
+            scope: scope.into(),
+            effect: None,
+            not_before: None,
+            expires_at: None,
+            affects: None,
+            child_types: None,
+        }
+    }
+}
+
 /// Grants to issue and to revoke as one change.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]

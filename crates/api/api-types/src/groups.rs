@@ -1,7 +1,7 @@
 //! Groups and their members.
 
 use crate::common::required;
-use charter_events::{DisplayName, GroupId, Offset, Slug};
+use charter_events::{DisplayName, ExternalId, GroupId, Offset, QualifiedSlug, Slug};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
@@ -44,19 +44,28 @@ pub struct Group {
 /// A group to create.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
+#[non_exhaustive]
 pub struct GroupCreate {
-    /// The unique name of the group. Only administrators can change it.
-    #[schema(value_type = String, pattern = "^[a-z0-9][a-z0-9_.-]{0,127}$", example = "ops")]
-    pub slug: Slug,
+    /// The unique name of the group, or `<folder>/<slug>` in a home. Only administrators can change it.
+    #[schema(value_type = String, pattern = "^([ -~]{1,256}/)?[a-z0-9][a-z0-9_.-]{0,127}$", example = "ops")]
+    pub slug: QualifiedSlug,
     /// The display name. Without it, the slug is shown.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<String>, max_length = 128)]
     pub name: Option<DisplayName>,
 }
 
+impl GroupCreate {
+    /// Creates the request for a group without a display name.
+    pub const fn new(slug: QualifiedSlug) -> Self {
+        Self { slug, name: None }
+    }
+}
+
 /// Changes to a group. Absent members stay as they are.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
+#[non_exhaustive]
 pub struct GroupPatch {
     /// The unique name. Only administrators can change it, because scripts and files name the group by it.
     #[serde(default, deserialize_with = "required", skip_serializing_if = "Option::is_none")]
@@ -66,6 +75,10 @@ pub struct GroupPatch {
     #[serde(default, deserialize_with = "required", skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<String>, max_length = 128)]
     pub name: Option<DisplayName>,
+    /// The id of the group in another system. Null removes it.
+    #[serde(default, deserialize_with = "required", skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<String>, max_length = 256)]
+    pub external_id: Option<Option<ExternalId>>,
 }
 
 /// Users who join and leave a group together. Each is an id, or a username or external id for callers who may read

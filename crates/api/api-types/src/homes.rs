@@ -13,8 +13,7 @@ pub struct HomeRemoval {
     /// The number of roles.
     pub roles: u64,
     /// The next items to send to `POST /api/v1/changes`, as one request.
-    #[schema(value_type = Vec<std::collections::BTreeMap<String, serde_json::Value>>)]
-    pub changes: Vec<serde_json::Value>,
+    pub changes: Vec<crate::ChangeItem>,
     /// Whether the home still exists after those items, so that further items have to be fetched.
     pub more: bool,
 }

@@ -16,10 +16,13 @@ mod apps;
 mod audit;
 mod catalog;
 mod ceilings;
+mod change_items;
 mod changes;
 mod clusters;
 mod common;
+mod comparisons;
 mod connection;
+mod customers;
 mod decision_log;
 mod demo;
 mod escalation_denies;
@@ -37,6 +40,7 @@ mod included_roles;
 mod integrations;
 mod invitation_draft;
 mod invitations;
+mod item_list;
 mod keys;
 mod leaver_findings;
 mod map;
@@ -45,7 +49,6 @@ mod objects;
 mod offboarding;
 mod oidc;
 mod own_access;
-mod parent_checks;
 mod periods;
 mod projections;
 mod proofs;
@@ -95,6 +98,10 @@ pub use catalog::{
     ResourceNode,
 };
 pub use ceilings::{Ceiling, CeilingTerms};
+pub use change_items::{
+    AccessItem, ChangeItem, CustomerItem, GroupItem, LeaverItem, MemberItem, ObjectItem, RoleItem, TypedName,
+    UserItem,
+};
 pub use changes::{
     AccessChange, ChangeScope, DiffResponse, DiffVersion, EligibilityChange, EligibilityChanges, LaterGain,
     LaterGains, PreviewEvent, PreviewRequest, PreviewResponse,
@@ -107,7 +114,11 @@ pub use common::{
     Change, Done, GroupRef, Health, List, ObjectRef, ProblemBody, RoleRef, ScopeRef, Secret, SubjectKind,
     SubjectRef, UserRef, required,
 };
+pub use comparisons::{
+    ComparedKind, ComparisonRequest, ComparisonResponse, MirrorDifference, NotRepaired, Withhold,
+};
 pub use connection::{ApplicationConnection, LastCheck, LastRefusal, Snippet};
+pub use customers::{Customer, CustomerDetails};
 pub use decision_log::{
     DecisionCoverage, DecisionGap, DecisionGapCause, FollowerReach, LastUse, QuestionKind, QuestionSource,
     RecordedDecision, RecordedDecisionList, RecordedExplanation, RefusedRequest, RefusedRequests,
@@ -124,12 +135,11 @@ pub use factors::{
     AddFactorRequest, CodeEnrolment, Enrolment, EnrolmentRequest, Factor, FactorAdded, FactorKind, Factors,
     NewPasskey, PasskeyEnrolment, RecoveryCodes, SignInProtection,
 };
-pub use filter::{ContainerFilterRequest, FilterRequest, FilterResponse};
+pub use filter::{FilterRequest, FilterResponse};
 pub use findings::{Finding, FindingCount, FindingKind, FindingList, FixStep};
 pub use gateway::{GatewayRedirect, GatewayRoute, GatewaySignIn};
 pub use goals::{
-    ChangeItem, ChangesRequest, ChangesResponse, GroupItem, ItemOutcome, ItemResult, MemberItem, ObjectItem,
-    ObjectPut, UserItem,
+    ChangesRequest, ChangesResponse, GuardingCheck, ItemOutcome, ItemResult, LeftBehind, ObjectPut,
 };
 pub use grants::{
     Grant, GrantBatch, GrantBatchResponse, GrantCreate, InheritanceChange, ObjectVersion, OwnerChange,
@@ -146,6 +156,7 @@ pub use invitations::{
     Delivery, EmailStatus, ForgotPasswordRequest, Invitation, InvitationAccept, InvitationCreate,
     PendingInvitation, ResetLink, ResetRequest,
 };
+pub use item_list::ITEMS_MAX;
 pub use keys::{InstallationKey, RotateKeysRequest};
 pub use leaver_findings::{DirectoryRefusal, LeaverFinding, LeaverFindingKind, LeaverFindings, RefusalStake};
 pub use map::{
@@ -167,7 +178,6 @@ pub use oidc::{
     SignInMethods, SignInProvider,
 };
 pub use own_access::{OwnAccess, OwnGrant};
-pub use parent_checks::{CheckBatchWithParents, CheckItemWithParent, CheckWithParent};
 pub use periods::{
     AccessPeriod, AccessPeriods, PeriodCause, PeriodCommand, PeriodEligibility, PeriodGrant,
     PeriodMembership, SpanEnd, UnknownSpan,

@@ -65,6 +65,7 @@ impl ObjectRow {
 /// An object to create. The caller becomes its owner.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
+#[non_exhaustive]
 pub struct ObjectCreate {
     /// The type of the object.
     #[serde(rename = "type")]
@@ -83,6 +84,17 @@ pub struct ObjectCreate {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(example = "folder:eu")]
     pub parent: Option<String>,
+    /// For an integration that acts for a user: the id or slug of the role that the user gets on the object. The object
+    /// then has no owner.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub creator_role: Option<String>,
+}
+
+impl ObjectCreate {
+    /// Creates the request for an object at the top level, without a key or a display name.
+    pub const fn new(object_type: ObjectType) -> Self {
+        Self { object_type, name: None, external_id: None, parent: None, creator_role: None }
+    }
 }
 
 /// Changes to an object. Absent members stay as they are; null removes a value.

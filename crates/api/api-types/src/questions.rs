@@ -1,7 +1,7 @@
 //! Permission checks and searches. Every decision comes from the same evaluation and contains its reason.
 
-use crate::SyncProgress;
 use crate::{
+    SyncProgress,
     ceilings::Ceiling,
     common::{GroupRef, ObjectRef, ScopeRef, SubjectKind, UserRef},
     grants::Grant,
@@ -15,6 +15,7 @@ use utoipa::ToSchema;
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 #[schema(example = json!({"user": "alice", "permission": "minecraft.server.restart", "object": "server:s1"}))]
+#[non_exhaustive]
 pub struct CheckRequest {
     /// The id, username or external id of the user. Without it, the request is about the caller.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -25,11 +26,24 @@ pub struct CheckRequest {
     /// The object, as `<type>:<id or external id>`. Without it, the request is about the whole platform.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub object: Option<String>,
+    /// The container that directly holds the object, such as `project:7`. If Charter knows the object, the parent is
+    /// ignored. Otherwise the decision is that for an object without grants in the parent. Take the parent from the
+    /// stored row, and never from a user's request.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub parent: Option<String>,
+}
+
+impl CheckRequest {
+    /// Creates a check about the caller and the whole platform.
+    pub const fn new(permission: PermissionKey) -> Self {
+        Self { user: None, permission, object: None, parent: None }
+    }
 }
 
 /// Several checks for one user, all evaluated at the same policy version.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
+#[non_exhaustive]
 pub struct CheckBatchRequest {
     /// The id, username or external id of the user. Without it, the request is about the caller.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -37,15 +51,23 @@ pub struct CheckBatchRequest {
     /// The checks, at most 1,000.
     #[schema(max_items = 1000)]
     pub checks: Vec<CheckItem>,
-    /// Whether an object that does not exist, or that the caller may not know, is denied in its row. Otherwise it
-    /// refuses the whole request with 404.
+    /// Whether an object or a parent that does not exist, or that the caller may not know, is denied in its row.
+    /// Otherwise it refuses the whole request with 404.
     #[serde(default, skip_serializing_if = "crate::common::is_false")]
     pub deny_unknown_objects: bool,
+}
+
+impl CheckBatchRequest {
+    /// Creates a batch about the caller.
+    pub const fn new(checks: Vec<CheckItem>) -> Self {
+        Self { user: None, checks, deny_unknown_objects: false }
+    }
 }
 
 /// A check in a batch.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
+#[non_exhaustive]
 pub struct CheckItem {
     /// The permission key.
     #[schema(value_type = String)]
@@ -53,6 +75,16 @@ pub struct CheckItem {
     /// The object, as `<type>:<id or external id>`. Without it, the request is about the whole platform.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub object: Option<String>,
+    /// The container that directly holds the object, as in a single check.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub parent: Option<String>,
+}
+
+impl CheckItem {
+    /// Creates a check about the whole platform.
+    pub const fn new(permission: PermissionKey) -> Self {
+        Self { permission, object: None, parent: None }
+    }
 }
 
 /// The result of a check.

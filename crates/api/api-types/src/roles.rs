@@ -4,7 +4,7 @@ use crate::{
     common::required,
     schema::{RoleScopeSchema, SeededRoleSchema},
 };
-use charter_events::{DisplayName, Offset, Pattern, RoleId, RoleScope, SeededRole, Slug};
+use charter_events::{DisplayName, Offset, Pattern, QualifiedSlug, RoleId, RoleScope, SeededRole};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
@@ -45,10 +45,11 @@ pub struct Role {
 /// A role to create.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
+#[non_exhaustive]
 pub struct RoleCreate {
-    /// The unique name of the role. It can't be changed later.
-    #[schema(value_type = String, pattern = "^[a-z0-9][a-z0-9_.-]{0,127}$", example = "server-operator")]
-    pub slug: Slug,
+    /// The unique name of the role, or `<folder>/<slug>` in a home. It can't be changed later.
+    #[schema(value_type = String, pattern = "^([ -~]{1,256}/)?[a-z0-9][a-z0-9_.-]{0,127}$", example = "server-operator")]
+    pub slug: QualifiedSlug,
     /// The display name. Without it, the slug is shown.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<String>, max_length = 128)]
@@ -60,6 +61,13 @@ pub struct RoleCreate {
     #[serde(default)]
     #[schema(value_type = Vec<String>, max_items = 1000, example = json!(["minecraft.server.*"]))]
     pub permissions: Vec<Pattern>,
+}
+
+impl RoleCreate {
+    /// Creates the request for a role without a display name.
+    pub const fn new(slug: QualifiedSlug, scope: RoleScope, permissions: Vec<Pattern>) -> Self {
+        Self { slug, name: None, scope, permissions }
+    }
 }
 
 /// Changes to a role. Absent members stay as they are.

@@ -221,6 +221,13 @@ pub struct TokenRequest {
     pub password: Option<Secret>,
 }
 
+impl TokenRequest {
+    /// Creates the request for a token without an end, which has all permissions of its user.
+    pub const fn new(name: DisplayName) -> Self {
+        Self { name, expires_at: None, permissions: None, password: None }
+    }
+}
+
 /// An API token, without its secret.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct Token {

@@ -1,7 +1,7 @@
 //! Turns the errors of requests into one line, hints and an exit code.
 
 use crate::exit::{Cause, Exit, Failure, NameKind};
-use charter_api_types::UndoBlocker;
+use charter_api_types::{ProblemBody, UndoBlocker};
 use charter_client::{Error, Refusal, StatusCode};
 
 pub(crate) fn failure_of(error: &Error) -> Failure {
@@ -24,7 +24,7 @@ fn failure_of_refusal(refusal: &Refusal) -> Failure {
     let mut failure = Failure::new(exit_of(refusal), refusal.to_string());
     failure.status = Some(refusal.status.as_u16());
     failure.code = refusal.code().map(str::to_owned);
-    failure.field = refusal.problem.get("field").and_then(|field| field.as_str()).map(str::to_owned);
+    failure.field = refusal.field().map(str::to_owned);
     let missing_member = failure.field.as_deref().filter(|_| refusal.code() == Some("not_found"));
     failure.cause = match refusal.resource().or(missing_member).or(refusal.code()) {
         Some("user") => Cause::Unknown(NameKind::User),
@@ -50,11 +50,7 @@ fn exit_of(refusal: &Refusal) -> Exit {
         StatusCode::UNAUTHORIZED => Exit::NotAuthenticated,
         StatusCode::FORBIDDEN => Exit::Denied,
         // A script must take a question that does not apply for a no.
-        _ if refusal.code() == Some("type_mismatch")
-            && refusal.problem.get("field").is_some_and(|field| field == "permission") =>
-        {
-            Exit::Denied
-        }
+        _ if refusal.code() == Some("type_mismatch") && refusal.field() == Some("permission") => Exit::Denied,
         StatusCode::CONFLICT | StatusCode::PRECONDITION_FAILED | StatusCode::PRECONDITION_REQUIRED => {
             Exit::Conflict
         }
@@ -103,8 +99,8 @@ fn hint_for(refusal: &Refusal) -> Option<&'static str> {
 
 /// Returns the events that block an undo.
 fn undo_blockers(refusal: &Refusal) -> Vec<UndoBlocker> {
-    let events = refusal.problem.get("events").cloned();
-    events.and_then(|events| serde_json::from_value(events).ok()).unwrap_or_default()
+    // The refusal of a proxy is no problem of the API, and names no events.
+    super::typed(&refusal.problem).map(|problem: ProblemBody| problem.events).unwrap_or_default()
 }
 
 #[cfg(test)]

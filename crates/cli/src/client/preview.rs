@@ -2,7 +2,7 @@
 
 use super::{ApiResponse, Client, failures::failure_of};
 use crate::exit::{Failure, Outcome, ResultExt};
-use charter_api_types::PreviewRequest;
+use charter_api_types::{PreviewRequest, PreviewResponse};
 use charter_client::{Method, Request};
 use serde_json::Value;
 
@@ -34,6 +34,15 @@ impl Client {
             ..PreviewRequest::default()
         };
         self.post_query("/commands/preview", &[], &preview).await
+    }
+
+    /// Requests the preview of a `POST` request.
+    pub(crate) async fn preview_post(
+        &self,
+        path: &str,
+        body: &impl serde::Serialize,
+    ) -> Outcome<PreviewResponse> {
+        self.preview(Method::POST, path, None, json(body)?.as_ref()).await?.parse()
     }
 
     /// Sends a request, or previews it if it is a change. The response that was read before is its precondition.

@@ -1,6 +1,8 @@
 //! Which members of a JSON value are shown as columns, and how a value looks in a cell.
 
-use serde_json::Value;
+use crate::exit::Outcome;
+use serde::Serialize;
+use serde_json::{Value, json};
 use std::borrow::Cow;
 
 /// A column of a table.
@@ -54,33 +56,45 @@ impl Column {
     }
 }
 
+/// Stands for rows that a verb makes itself.
+pub(crate) const OWN_ROWS: &str = "";
+
 /// How one kind of resource is shown.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct TableLayout {
+    /// The schema of the API that a row has, or [`OWN_ROWS`]. A test compares the columns with that schema.
+    pub(crate) of: &'static str,
     /// The columns of a table, in order.
     pub(crate) columns: &'static [Column],
     /// The pointers to the name that other commands take, written like those of a column.
     pub(crate) name: &'static str,
-    /// Converts what the server sent to a row. Used for tables, names and the sentences of CSV.
-    pub(crate) view: fn(&Value) -> Cow<'_, Value>,
+    /// Words what the server sent, for tables and for the sentences of CSV. Without it, a row is shown as it is.
+    pub(crate) view: Option<fn(&Value) -> Outcome<Value>>,
 }
 
 impl TableLayout {
     /// Returns the name by which other commands take this resource.
     pub(crate) fn name_of(&self, row: &Value) -> String {
-        lookup(&(self.view)(row), self.name).unwrap_or_default()
+        lookup(row, self.name).unwrap_or_default()
     }
 
     /// Returns the cells of a row, without optional columns. A missing value is shown as `-`.
-    pub(crate) fn cells(&self, row: &Value) -> Vec<String> {
-        let cells = self.columns.iter().zip(self.optional_cells(row));
-        cells.filter(|(column, _)| !column.is_optional()).map(|(_, text)| text_or_dash(text)).collect()
+    pub(crate) fn cells(&self, row: &Value) -> Outcome<Vec<String>> {
+        let cells = self.columns.iter().zip(self.optional_cells(row)?);
+        Ok(cells.filter(|(column, _)| !column.is_optional()).map(|(_, text)| text_or_dash(text)).collect())
     }
 
     /// Returns the cells of a row, and none for a missing value.
-    pub(super) fn optional_cells(&self, row: &Value) -> Vec<Option<String>> {
-        let row = (self.view)(row);
-        self.columns.iter().map(|c| lookup(&row, c.pointer)).collect()
+    pub(super) fn optional_cells(&self, row: &Value) -> Outcome<Vec<Option<String>>> {
+        let row = self.worded(row)?;
+        Ok(self.columns.iter().map(|c| lookup(&row, c.pointer)).collect())
+    }
+
+    pub(super) fn worded<'a>(&self, row: &'a Value) -> Outcome<Cow<'a, Value>> {
+        let Some(view) = self.view else { return Ok(Cow::Borrowed(row)) };
+        view(row)
+            .map(Cow::Owned)
+            .map_err(|failure| failure.hint(format!("the row should be a `{}` of the API", self.of)))
     }
 }
 
@@ -89,9 +103,21 @@ pub(super) fn text_or_dash(cell: Option<String>) -> String {
     cell.unwrap_or_else(|| "-".to_owned())
 }
 
-/// Uses what the server sent as a row.
-pub(crate) fn as_sent(row: &Value) -> Cow<'_, Value> {
-    Cow::Borrowed(row)
+/// Returns the rows for a table of typed values.
+pub(crate) fn rows_of(items: &[impl Serialize]) -> Vec<Value> {
+    items.iter().map(|item| json!(item)).collect()
+}
+
+/// Returns the name that the API has for a value, such as `not_set`.
+pub(crate) fn word_of(value: impl Serialize) -> String {
+    text_of(&json!(value))
+}
+
+/// Returns a row with further or other members.
+pub(crate) fn with_members(row: &Value, members: impl IntoIterator<Item = (&'static str, Value)>) -> Value {
+    let mut all = row.as_object().cloned().unwrap_or_default();
+    all.extend(members.into_iter().map(|(name, value)| (name.to_owned(), value)));
+    all.into()
 }
 
 fn lookup(row: &Value, pointers: &str) -> Option<String> {
@@ -122,7 +148,6 @@ fn visible(c: char) -> Vec<char> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use serde_json::json;
 
     #[test]
     fn control_characters_are_escaped() {
@@ -131,7 +156,8 @@ mod tests {
 
     #[test]
     fn first_existing_name_is_used() {
-        let shape = TableLayout { columns: &[], name: "/type+/external_id /type+/id", view: as_sent };
+        let shape =
+            TableLayout { of: OWN_ROWS, columns: &[], name: "/type+/external_id /type+/id", view: None };
         assert_eq!(shape.name_of(&json!({"type": "server", "external_id": "s1", "id": "x"})), "server:s1");
         assert_eq!(shape.name_of(&json!({"type": "server", "external_id": null, "id": "x"})), "server:x");
     }

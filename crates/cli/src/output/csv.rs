@@ -20,8 +20,8 @@ pub(super) fn rows(shape: &TableLayout, rows: &[Value], is_incomplete: bool) -> 
     csv.write_record(names.into_iter().chain(mark("incomplete"))).context("write CSV")?;
     for row in rows {
         let cells = match &report {
-            Some(columns) => report_columns::cells(columns, row, shape.view),
-            None => own_cells(shape, row),
+            Some(columns) => report_columns::cells(columns, row, shape)?,
+            None => own_cells(shape, row)?,
         };
         csv.write_record(cells.into_iter().chain(mark("yes")).map(escape_formula)).context("write CSV")?;
     }
@@ -35,9 +35,9 @@ fn report_of(shape: &TableLayout) -> Option<&'static str> {
     })
 }
 
-fn own_cells(shape: &TableLayout, row: &Value) -> Vec<String> {
-    let cells = shape.columns.iter().zip(shape.optional_cells(row));
-    cells.filter(|(column, _)| !column.is_optional()).map(|(_, cell)| cell.unwrap_or_default()).collect()
+fn own_cells(shape: &TableLayout, row: &Value) -> Outcome<Vec<String>> {
+    let cells = shape.columns.iter().zip(shape.optional_cells(row)?);
+    Ok(cells.filter(|(column, _)| !column.is_optional()).map(|(_, cell)| cell.unwrap_or_default()).collect())
 }
 
 /// Formats the heading of a report. A file gets a byte order mark in any case, because its rows are not known yet.
@@ -77,7 +77,7 @@ fn is_stdout_an_empty_file() -> bool {
 #[cfg(test)]
 mod tests {
     use super::{
-        super::columns::{as_sent, column},
+        super::columns::{OWN_ROWS, column},
         *,
     };
     use charter_import_files::unescape_formula;
@@ -86,13 +86,14 @@ mod tests {
     #[test]
     fn csv_cells_are_quoted_and_formulas_escaped() {
         const SHAPE: TableLayout = TableLayout {
+            of: OWN_ROWS,
             columns: &[
                 column("NAME", "/name"),
                 column("TABLES ONLY", "/used").if_set(),
                 column("LAST USED", "/used"),
             ],
             name: "/name",
-            view: as_sent,
+            view: None,
         };
         let given = [
             json!({"name": "a, \"b\"", "used": null}),

@@ -7,7 +7,9 @@ mod report_columns;
 mod row_writer;
 mod table;
 
-pub(crate) use columns::{TableLayout, as_sent, column, csv_of_report, text_of};
+pub(crate) use columns::{
+    OWN_ROWS, TableLayout, column, csv_of_report, rows_of, text_of, with_members, word_of,
+};
 pub(crate) use progress::{Progress, hide_progress};
 pub(crate) use row_writer::RowWriter;
 
@@ -76,7 +78,7 @@ impl Out {
     /// Prints rows of one kind.
     pub(crate) fn rows(&self, shape: &TableLayout, rows: &[Value]) -> Outcome<()> {
         match self.format {
-            Format::Table => self.text(&table::rows(shape, rows)),
+            Format::Table => self.text(&table::rows(shape, rows)?),
             Format::Json => self.text(&pretty(&Value::from(rows.to_vec()))?),
             Format::Jsonl => rows.iter().try_for_each(|row| self.line(&row.to_string())),
             Format::Yaml => self.text(&yaml(&rows)?),
@@ -101,7 +103,7 @@ impl Out {
                 part.iter().map(serde_json::to_value).collect::<Result<_, _>>().context("write JSON")?;
             if self.format == Format::Table {
                 table.extend(
-                    table::rows(shape, &values).split_inclusive('\n').skip(usize::from(!table.is_empty())),
+                    table::rows(shape, &values)?.split_inclusive('\n').skip(usize::from(!table.is_empty())),
                 );
             } else {
                 writer.push(values)?;
@@ -113,7 +115,7 @@ impl Out {
     /// Prints one resource.
     pub(crate) fn one(&self, shape: &TableLayout, value: &Value) -> Outcome<()> {
         match self.format {
-            Format::Table => self.text(&table::card(shape, value)),
+            Format::Table => self.text(&table::card(shape, value)?),
             Format::Name => self.line(&shape.name_of(value)),
             Format::Csv => self.rows(shape, std::slice::from_ref(value)),
             _ => self.document(value),
@@ -184,7 +186,7 @@ impl Out {
 }
 
 /// Formats rows as a table, whatever the selected format is.
-pub(crate) fn as_table(shape: &TableLayout, rows: &[Value]) -> String {
+pub(crate) fn as_table(shape: &TableLayout, rows: &[Value]) -> Outcome<String> {
     table::rows(shape, rows)
 }
 

@@ -11,11 +11,11 @@
 //! A column without `from` is a sentence, which each program words itself. Here, the layout's view of a row has that
 //! sentence under the column's name.
 
-use super::columns::text_of;
+use super::columns::{TableLayout, text_of};
 use crate::exit::{Failure, Outcome, ResultExt};
 use serde::Deserialize;
 use serde_json::Value;
-use std::{borrow::Cow, cell::LazyCell, collections::BTreeMap};
+use std::{borrow::Cow, collections::BTreeMap};
 
 const DEFINITION: &str = include_str!("../../../api/api-types/report-columns.json");
 
@@ -30,12 +30,9 @@ pub(super) struct ReportColumn {
 }
 
 /// Returns the cells of a row. The view is made only if a column needs it, because a file can have millions of rows.
-pub(super) fn cells(
-    columns: &[ReportColumn],
-    row: &Value,
-    view: fn(&Value) -> Cow<'_, Value>,
-) -> Vec<String> {
-    let worded = LazyCell::new(|| view(row));
+pub(super) fn cells(columns: &[ReportColumn], row: &Value, shape: &TableLayout) -> Outcome<Vec<String>> {
+    let needs_words = columns.iter().any(|column| column.from.is_none());
+    let worded = if needs_words { shape.worded(row)? } else { Cow::Borrowed(row) };
     let cell = |column: &ReportColumn| {
         let found = match &column.from {
             Some(from) => value_of(row, from),
@@ -43,7 +40,7 @@ pub(super) fn cells(
         };
         found.unwrap_or_else(|| column.otherwise.clone())
     };
-    columns.iter().map(cell).collect()
+    Ok(columns.iter().map(cell).collect())
 }
 
 pub(super) fn of_report(name: &str) -> Outcome<Vec<ReportColumn>> {

@@ -1,6 +1,7 @@
 //! Formats tables for people: aligned columns without borders, which are easy to read and to cut.
 
 use super::columns::{TableLayout, text_of, text_or_dash};
+use crate::exit::Outcome;
 use charter_events::Timestamp;
 use comfy_table::{ContentArrangement, Table, presets};
 use serde_json::Value;
@@ -21,8 +22,8 @@ fn trimmed(table: &Table) -> String {
 }
 
 /// Formats rows below their headings.
-pub(super) fn rows(shape: &TableLayout, rows: &[Value]) -> String {
-    let cells: Vec<Vec<Option<String>>> = rows.iter().map(|row| shape.optional_cells(row)).collect();
+pub(super) fn rows(shape: &TableLayout, rows: &[Value]) -> Outcome<String> {
+    let cells = rows.iter().map(|row| shape.optional_cells(row)).collect::<Outcome<Vec<_>>>()?;
     let has_value = |at: usize| cells.iter().any(|row| row.get(at).is_some_and(Option::is_some));
     let mut shown: Vec<_> = shape
         .columns
@@ -41,7 +42,7 @@ pub(super) fn rows(shape: &TableLayout, rows: &[Value]) -> String {
             with_precision(text_or_dash(row.get(*at).cloned().flatten()), column.is_exact)
         }));
     }
-    trimmed(&table)
+    Ok(trimmed(&table))
 }
 
 /// Writes a time with all six decimals, or with none.
@@ -68,20 +69,20 @@ pub(super) fn heading(lines: &[(&str, String)]) -> String {
 }
 
 /// Formats one resource, a member a line: first the columns of its kind, then its other members.
-pub(super) fn card(shape: &TableLayout, value: &Value) -> String {
+pub(super) fn card(shape: &TableLayout, value: &Value) -> Outcome<String> {
     let mut table = plain();
     let mut shown = Vec::new();
-    for (column, cell) in shape.columns.iter().zip(shape.optional_cells(value)) {
+    for (column, cell) in shape.columns.iter().zip(shape.optional_cells(value)?) {
         shown.extend(column.pointer.split([' ', '+']).filter_map(|at| at.split('/').nth(1)));
         if cell.is_some() || !column.is_optional() {
             table.add_row([column.heading.to_lowercase(), text_or_dash(cell)]);
         }
     }
-    let row = (shape.view)(value);
+    let row = shape.worded(value)?;
     for (key, member) in row.as_object().into_iter().flatten() {
         if !shown.contains(&key.as_str()) && !member.is_null() && !member.is_object() {
             table.add_row([key.replace('_', " "), text_of(member)]);
         }
     }
-    trimmed(&table)
+    Ok(trimmed(&table))
 }

@@ -9,7 +9,6 @@ use crate::{
 };
 use charter_api_types::{DeviceAuthorization, DeviceTokenRequest, SessionStarted};
 use charter_server::shutdown_signal;
-use serde_json::json;
 use std::time::{Duration, Instant};
 
 /// The number of seconds added to the polling interval if the server is polled too often or is unreachable.
@@ -43,7 +42,7 @@ pub(super) async fn sign_in_again(client: &Client, demand: Demand, out: Out) -> 
 }
 
 async fn show_code_and_wait(client: &Client, path: &str, out: Out) -> Outcome<SessionStarted> {
-    let device: DeviceAuthorization = client.post(path, &json!({})).await?.parse()?;
+    let device: DeviceAuthorization = client.post(path, &serde_json::Map::new()).await?.parse()?;
     out.warn(&instructions(&device));
     let bar = out.progress("waiting", None);
     let signed_in = poll_until_signed_in(client, &device).await;

@@ -4,7 +4,7 @@ use crate::support::{Home, PASSWORD, Server};
 
 const CATALOG: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/examples/minecraft.yaml");
 
-fn prepared(data: &std::path::Path) -> (Server, Home) {
+pub(crate) fn prepared(data: &std::path::Path) -> (Server, Home) {
     let server = Server::start(data);
     let ada = server.set_up();
     ada.run(&format!("application catalog apply {CATALOG}")).done();
@@ -68,23 +68,6 @@ fn diff_lists_gained_and_lost_permissions() {
     ada.run(&format!("audit diff --from {start} --to {given} --rows 1")).fails(1, "diff_too_large");
     ada.run("audit diff --from 999999").fails(1, "beyond_head");
     ada.run("audit diff").fails(2, "--from");
-}
-
-#[test]
-fn simulated_command_without_caller_is_the_systems() {
-    let data = tempfile::tempdir().unwrap();
-    let (_server, ada) = prepared(data.path());
-    let bob = ada.run("user get bob -o json").done().json()["id"].as_str().unwrap().to_owned();
-    let create = r#""command": "group.create", "slug": "tried", "name": "Tried""#;
-    let simulate = |line: &str| {
-        let file = ada.file("commands.jsonl", line);
-        ada.run(&format!("system replay simulate {file} --data {}", data.path().display()))
-    };
-    let by_system = simulate(&format!("{{{create}}}")).done();
-    assert!(by_system.stderr.contains("The system gives the commands without `as`"), "{by_system:?}");
-    let by_bob = simulate(&format!("{{\"as\": \"{bob}\", {create}}}"));
-    assert_eq!(by_bob.code, 3, "bob lacks the permission: {by_bob:?}");
-    assert!(!by_bob.stderr.contains("without `as`"), "{by_bob:?}");
 }
 
 #[test]

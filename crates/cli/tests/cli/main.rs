@@ -40,6 +40,8 @@ mod previous_guides;
 mod quickstart;
 mod real_directories;
 mod reviews;
+mod shapes;
+mod simulation;
 mod startup_errors;
 mod stream;
 mod support;

@@ -5,6 +5,8 @@ use charter_events::{
     Content, DisplayName, Effect, ExternalId, ObjectType, Pattern, PermissionKey, QualifiedSlug, Reach,
     RoleId, Sealed, Slug, Timestamp, UserId,
 };
+use charter_policy::GrantView;
+use std::{collections::BTreeSet, sync::Arc};
 
 /// An object by its type and its id or external id. It is looked up when its item is decided, so an earlier item may
 /// have created it.
@@ -76,6 +78,21 @@ pub struct GrantGoal {
     pub reach: Reach,
     pub not_before: Option<Timestamp>,
     pub expires_at: Option<Timestamp>,
+    /// The grants with these times are not replaced.
+    pub other_times: OtherTimes,
+}
+
+/// The start and the end of a grant.
+type Times = (Option<Timestamp>, Option<Timestamp>);
+
+/// The times with which one request states the same grant several times.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct OtherTimes(pub(super) Option<Arc<BTreeSet<Times>>>);
+
+impl OtherTimes {
+    pub(super) fn spares(&self, grant: &GrantView<'_>) -> bool {
+        self.0.as_ref().is_some_and(|times| times.contains(&(grant.not_before, grant.expires_at)))
+    }
 }
 
 /// All that is allowed to a subject on an object itself, apart from owning it.
@@ -99,6 +116,7 @@ impl AccessGoal {
             reach: Reach::ALL,
             not_before: None,
             expires_at: self.expires_at,
+            other_times: OtherTimes::default(),
         }
     }
 }

@@ -1,7 +1,7 @@
 //! Brings a grant to its goal. A grant is known by its subject, content, scope, effect and reach.
 
 use super::{
-    goal::{AccessGoal, GrantGoal},
+    goal::{AccessGoal, GrantGoal, OtherTimes},
     staged::StagedChanges,
 };
 use crate::{
@@ -19,19 +19,19 @@ use uuid::Uuid;
 pub(super) struct GrantDifference {
     /// The grant that is as the goal says.
     pub(super) existing: Option<Uuid>,
-    /// The grants that differ only in their times.
+    /// The grants that differ only in their times, and that the request does not state too.
     pub(super) replaced: Vec<GrantId>,
     pub(super) changed: Vec<&'static str>,
 }
 
 impl GrantDifference {
-    pub(super) fn of(policy: &Policy, issue: &IssueGrant) -> Self {
+    pub(super) fn of(policy: &Policy, issue: &IssueGrant, other_times: &OtherTimes) -> Self {
         let candidates = policy.grants_at_for(issue.scope, issue.subject);
         let alike = candidates.filter(|grant| issue.has_terms_of(grant, &issue.content));
         let (same, mut others): (Vec<_>, Vec<_>) =
             alike.partition(|grant| issue.is_same_grant(grant, &issue.content));
         // Never replace the grant of an escalation, because the escalation decides when that grant ends.
-        others.retain(|grant| !policy.is_escalation_grant(grant.id));
+        others.retain(|grant| !policy.is_escalation_grant(grant.id) && !other_times.spares(grant));
         let mut changed = Vec::new();
         if others.iter().any(|grant| grant.not_before != issue.not_before) {
             changed.push("not_before");
@@ -59,12 +59,18 @@ impl StagedChanges<'_, '_> {
             return self.end_grant(goal);
         }
         let issue = self.names().issue_of(goal);
-        let GrantDifference { existing, replaced, changed } = GrantDifference::of(self.policy(), &issue);
+        let GrantDifference { existing, replaced, changed } =
+            GrantDifference::of(self.policy(), &issue, &goal.other_times);
         // Run `IssueGrant` for an existing grant too, so that its guards hide the grant from callers who could not
         // issue it.
         let id = match self.send(issue) {
             Err(refusal) if refusal.code == Code::AlreadyGranted => existing,
-            Err(refusal) if refusal.code == Code::DeprecatedPermission && existing.is_some() => existing,
+            Err(refusal)
+                if matches!(refusal.code, Code::DeprecatedPermission | Code::OwnerGrant)
+                    && existing.is_some() =>
+            {
+                existing
+            }
             issued => issued?,
         };
         if existing.is_none() && replaced.is_empty() {
@@ -81,6 +87,7 @@ impl StagedChanges<'_, '_> {
         let lasts = |policy: &Policy, grant: &GrantView<'_>, like: &IssueGrant| {
             like.has_terms_of(grant, &like.content)
                 && !grant.has_ended(now)
+                && !goal.other_times.spares(grant)
                 && !policy.is_escalation_grant(grant.id)
         };
         let changed = if self.revoke_selected(goal, lasts)? { vec!["expires_at"] } else { Vec::new() };

@@ -22,6 +22,7 @@ mod leavers;
 mod names;
 mod objects;
 mod offboarding;
+mod other_times;
 mod returning_members;
 mod roles;
 mod staged;
@@ -33,10 +34,11 @@ pub use comparison::RepairDifferences;
 pub use confirmation::ConfirmRows;
 pub use goal::{
     AccessGoal, CeilingGoal, ContentName, CustomerGoal, CustomerMember, FirstAdministrator, Goal, GrantGoal,
-    Leaver, Membership, ObjectGoal, ObjectName, OwnedObjects, RoleGoal, RoleName, SubjectName, UserGoal,
-    UserRemoval, Withholding,
+    Leaver, Membership, ObjectGoal, ObjectName, OtherTimes, OwnedObjects, RoleGoal, RoleName, SubjectName,
+    UserGoal, UserRemoval, Withholding,
 };
 pub use guarded::ApplyGuardedChanges;
+pub use other_times::note_other_times;
 
 use crate::{
     CommandEvents, Context,

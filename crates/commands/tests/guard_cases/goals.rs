@@ -39,6 +39,7 @@ pub(crate) fn reader(subject: SubjectName, scope: &str) -> GrantGoal {
         reach: Reach::ALL,
         not_before: None,
         expires_at: None,
+        other_times: OtherTimes::default(),
     }
 }
 

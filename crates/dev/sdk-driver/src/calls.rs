@@ -10,7 +10,7 @@ use crate::{
     lists::{self, grant_ids, names_in},
     questions::{Check, FilterCall, SingleCheck, can_each, effective},
 };
-use charter_client::application::{Charter, Timestamp};
+use charter_client::application::{Charter, CreateOptions, Timestamp};
 use serde::Deserialize;
 use serde_json::{Value, json};
 
@@ -80,7 +80,11 @@ impl Call {
             Self::Catalog { namespace } => json!(client.catalog(&namespace).await?),
             Self::Feed(call) => call.follow(client).await?,
             Self::Create { object, parent, name } => {
-                client.create(&object, &parent, name.as_deref()).await?.into()
+                let options = CreateOptions::default();
+                client
+                    .create(&object, &parent, name.as_deref().map_or(options, |name| options.name(name)))
+                    .await?
+                    .into()
             }
             Self::Move { object, parent } => client.move_to(&object, &parent).await?.into(),
             Self::Delete { object } => client.delete(&object).await?.into(),

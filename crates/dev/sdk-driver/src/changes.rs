@@ -2,8 +2,8 @@
 
 use crate::failure::{Failure, access_of};
 use charter_client::{
-    application::{Access, Charter, Error, Timestamp},
-    types::{CatalogChange, ItemResult},
+    application::{Access, Charter, Error, RoleOptions, Timestamp},
+    types::{CatalogChange, ChangeItem, ItemResult},
 };
 use serde::Deserialize;
 use serde_json::{Value, json};
@@ -33,7 +33,7 @@ impl Sharing {
 
 #[derive(Deserialize)]
 pub(crate) struct Applying {
-    changes: Vec<Value>,
+    changes: Vec<ChangeItem>,
     #[serde(default)]
     dry_run: bool,
 }
@@ -83,12 +83,14 @@ pub(crate) struct RoleTerms {
 
 impl RoleTerms {
     pub(crate) async fn make(&self, client: &Charter) -> Result<(), Error> {
-        let Self { slug, permissions, .. } = self;
-        match (&self.name, self.revision) {
-            (Some(name), revision) => client.put_named_role(slug, name, permissions, revision).await,
-            (None, Some(revision)) => client.put_role_at(revision, slug, permissions).await,
-            (None, None) => client.put_role(slug, permissions).await,
+        let mut options = RoleOptions::default();
+        if let Some(name) = &self.name {
+            options = options.name(name);
         }
+        if let Some(revision) = self.revision {
+            options = options.revision(revision);
+        }
+        client.put_role(&self.slug, &self.permissions, options).await
     }
 }
 

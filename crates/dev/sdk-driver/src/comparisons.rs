@@ -1,28 +1,30 @@
 //! The call that compares a container with stated items.
 
 use crate::failure::Failure;
-use charter_client::application::{Charter, CompareOptions, Difference, Statement};
+use charter_client::{
+    application::{Charter, CompareOptions, Difference, Statement},
+    types::{ChangeItem, ComparedKind},
+};
 use serde::Deserialize;
 use serde_json::{Value, json};
 
 #[derive(Default, Deserialize)]
 #[serde(default)]
 pub(crate) struct Comparing {
-    changes: Vec<Value>,
+    changes: Vec<ChangeItem>,
     container: Option<String>,
     types: Vec<String>,
-    kinds: Vec<String>,
+    kinds: Vec<ComparedKind>,
     repair: bool,
     allow_empty: bool,
-    meanwhile: Vec<Value>,
+    meanwhile: Vec<ChangeItem>,
     fails: bool,
 }
 
 impl Comparing {
     pub(crate) async fn make(&self, client: &Charter) -> Result<Value, Failure> {
         let types: Vec<&str> = self.types.iter().map(String::as_str).collect();
-        let kinds: Vec<&str> = self.kinds.iter().map(String::as_str).collect();
-        let mut options = CompareOptions::default().types(&types).kinds(&kinds);
+        let mut options = CompareOptions::default().types(&types).kinds(&self.kinds);
         if let Some(container) = &self.container {
             options = options.container(container);
         }
@@ -43,7 +45,7 @@ impl Comparing {
             client.apply(&self.meanwhile).await?;
         }
         for change in &self.changes {
-            statement.add(change).await?;
+            statement.add(change.clone()).await?;
         }
         if self.fails { Err(Failure::Read) } else { Ok(()) }
     }

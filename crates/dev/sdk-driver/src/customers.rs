@@ -18,12 +18,14 @@ pub(crate) struct Creating {
 impl Creating {
     pub(crate) async fn make(&self, client: &Charter) -> Result<(), Error> {
         let Self { key, parent, administrator, role, name, keep_administrator } = self;
-        let customer = NewCustomer { parent, administrator, role, name: name.as_deref() };
-        if *keep_administrator {
-            client.create_customer_keeping_administrator(key, customer).await
-        } else {
-            client.create_customer(key, customer).await
+        let mut customer = NewCustomer::new(parent, administrator, role);
+        if let Some(name) = name {
+            customer = customer.name(name);
         }
+        if *keep_administrator {
+            customer = customer.keep_administrator();
+        }
+        client.create_customer(key, customer).await
     }
 }
 

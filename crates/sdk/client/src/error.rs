@@ -135,6 +135,11 @@ impl Refusal {
         self.text("resource")
     }
 
+    /// The member of the request that the refusal is about, such as `changes[3].object.parent`.
+    pub fn field(&self) -> Option<&str> {
+        self.text("field")
+    }
+
     fn text(&self, member: &str) -> Option<&str> {
         self.problem.get(member).and_then(Value::as_str)
     }

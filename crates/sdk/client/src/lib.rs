@@ -8,11 +8,9 @@
 //! # async fn example() -> Result<(), Box<dyn std::error::Error>> {
 //! let token = Secret::new(std::env::var("CHARTER_TOKEN")?);
 //! let client = Client::builder("https://charter.example.org").build()?.with_secret(Some(token));
-//! let request = CheckRequest {
-//!     user: Some("alice".to_owned()),
-//!     permission: "minecraft.server.restart".parse()?,
-//!     object: Some("server:s1".to_owned()),
-//! };
+//! let mut request = CheckRequest::new("minecraft.server.restart".parse()?);
+//! request.user = Some("alice".to_owned());
+//! request.object = Some("server:s1".to_owned());
 //! // An error is not a decision: deny the request.
 //! if client.check(&request).await?.allowed {
 //!     println!("Restarting.");

@@ -2,9 +2,8 @@
 
 use crate::{client::Client, error::Error, request::route};
 use charter_api_types::{
-    ActorCheck, ActorCheckRequest, CheckBatchRequest, CheckBatchResponse, CheckBatchWithParents,
-    CheckRequest, CheckWithParent, ContainerFilterRequest, CurrentUser, Decision, FilterRequest,
-    FilterResponse, User,
+    ActorCheck, ActorCheckRequest, CheckBatchRequest, CheckBatchResponse, CheckRequest, CurrentUser,
+    Decision, FilterRequest, FilterResponse, User,
 };
 
 impl Client {
@@ -20,24 +19,6 @@ impl Client {
 
     /// Returns the condition that selects the objects on which a user has a permission, for your own database.
     pub async fn filter(&self, request: &FilterRequest) -> Result<FilterResponse, Error> {
-        self.ask("/filter", request).await
-    }
-
-    /// Like [`Self::check`], for an object that need not be registered.
-    pub async fn check_with_parent(&self, request: &CheckWithParent) -> Result<Decision, Error> {
-        self.ask("/check", request).await
-    }
-
-    /// Like [`Self::check_batch`], for objects that need not be registered.
-    pub async fn check_batch_with_parents(
-        &self,
-        request: &CheckBatchWithParents,
-    ) -> Result<CheckBatchResponse, Error> {
-        self.ask("/check/batch", request).await
-    }
-
-    /// Like [`Self::filter`], for objects in an application's own containers.
-    pub async fn container_filter(&self, request: &ContainerFilterRequest) -> Result<FilterResponse, Error> {
         self.ask("/filter", request).await
     }
 

@@ -4,15 +4,16 @@ use crate::{
     error::Error,
     health::{self, Sign},
     item::Item,
-    report::Outcome,
 };
 use charter_client::{
     Client, Method, Request,
     header::HeaderName,
-    types::{SyncHead, SyncReport, SyncState},
+    types::{
+        ComparisonRequest, ComparisonResponse, CurrentUser, MirrorDifference, SyncHead, SyncReport, SyncState,
+    },
 };
-use serde::{Deserialize, Serialize};
-use serde_json::Value;
+use serde::Serialize;
+use serde_json::value::RawValue;
 use std::{
     sync::atomic::{AtomicU64, Ordering},
     time::Duration,
@@ -30,63 +31,11 @@ pub(crate) struct Api {
     seen_version: AtomicU64,
 }
 
-/// The access that the tables don't state. An absent user or customer loses it until their return is confirmed.
+/// A page of a statement. Its items are sent as the rows give them, so that the server judges each value.
 #[derive(Serialize)]
-pub(crate) struct Withhold {
-    pub(crate) grants: bool,
-    pub(crate) members: bool,
-    pub(crate) stated_owners: Vec<String>,
-}
-
-/// The request that begins a statement.
-#[derive(Default, Serialize)]
-pub(crate) struct Beginning<'a> {
-    pub(crate) container: Option<String>,
-    pub(crate) types: Vec<&'a str>,
-    pub(crate) kinds: Vec<&'static str>,
-    pub(crate) split_by: Option<&'a str>,
-    pub(crate) withhold: Option<Withhold>,
-    pub(crate) dry_run: bool,
-    pub(crate) allow_empty: bool,
-}
-
-#[derive(Serialize)]
-struct Continuation<'a> {
+struct Page<'a> {
     cursor: &'a str,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    changes: Option<&'a [Item]>,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    receipts: Option<&'a [String]>,
-}
-
-#[derive(Default, Deserialize)]
-#[serde(default)]
-pub(crate) struct Reply {
-    cursor: Option<String>,
-    receipt: Option<String>,
-    container: Option<String>,
-    pub(crate) differences: Vec<Reported>,
-    pub(crate) found_in: Vec<String>,
-    pub(crate) surplus_left: bool,
-    policy_version: u64,
-}
-
-#[derive(Deserialize)]
-pub(crate) struct Reported {
-    pub(crate) outcome: Outcome,
-    pub(crate) item: Option<usize>,
-    pub(crate) change: Option<Value>,
-    #[serde(default)]
-    pub(crate) changed: Vec<String>,
-    pub(crate) not_repaired: Option<NotRepaired>,
-    #[serde(default)]
-    pub(crate) unfinished: bool,
-}
-
-#[derive(Deserialize)]
-pub(crate) struct NotRepaired {
-    pub(crate) code: String,
-    pub(crate) detail: String,
+    changes: Vec<&'a RawValue>,
 }
 
 /// A comparison that has begun.
@@ -104,7 +53,7 @@ impl Api {
         Self { client, seen_version: AtomicU64::new(0) }
     }
 
-    pub(crate) async fn begin(&self, beginning: &Beginning<'_>) -> Result<Statement<'_>, Error> {
+    pub(crate) async fn begin(&self, beginning: &ComparisonRequest) -> Result<Statement<'_>, Error> {
         let reply = self.send(beginning).await?;
         let container = reply.container.ok_or(Error::Response("container"))?;
         let cursor = Some(reply.cursor.ok_or(Error::Response("cursor"))?);
@@ -113,11 +62,7 @@ impl Api {
 
     /// Returns the id of the application's service account, which no other application or installation has.
     pub(crate) async fn service_id(&self) -> Result<Uuid, Error> {
-        let me = self.client.send::<Value>(Request::new(Method::GET, "/user/me")).await?.body;
-        me.pointer("/user/id")
-            .and_then(Value::as_str)
-            .and_then(|id| id.parse().ok())
-            .ok_or(Error::Response("user"))
+        Ok(self.client.get::<CurrentUser>("/user/me", &[]).await?.user.id.as_uuid())
     }
 
     pub(crate) async fn state(&self) -> Result<SyncState, Error> {
@@ -156,31 +101,58 @@ impl Api {
         request.header(POLICY_VERSION_MIN, self.seen_version().to_string())
     }
 
-    async fn send(&self, body: &(impl Serialize + Sync)) -> Result<Reply, charter_client::Error> {
+    async fn send(
+        &self,
+        body: &(impl Serialize + Sync),
+    ) -> Result<ComparisonResponse, charter_client::Error> {
         let request = self.at_seen_version(Request::question("/comparisons")).json(body)?;
-        let reply = self.client.send::<Reply>(request).await?.body;
+        let reply = self.client.send::<ComparisonResponse>(request).await?.body;
         health::note(Sign::ServerAnswers);
-        self.seen_version.fetch_max(reply.policy_version, Ordering::SeqCst);
+        self.seen_version.fetch_max(reply.policy_version.get(), Ordering::SeqCst);
         Ok(reply)
     }
 }
 
 impl Statement<'_> {
     /// States a page of items. After an error, the statement is as it was before.
-    pub(crate) async fn page(&mut self, items: &[Item]) -> Result<Reply, Error> {
+    pub(crate) async fn page(&mut self, items: &[Item]) -> Result<ComparisonResponse, Error> {
         let cursor = self.cursor.as_deref().ok_or(Error::Response("cursor"))?;
-        let mut reply = self.api.send(&Continuation { cursor, changes: Some(items), receipts: None }).await?;
+        let further = items.iter().flat_map(|item| &item.later_times).map(AsRef::as_ref);
+        let changes = items.iter().map(|item| &*item.json).chain(further).collect();
+        let mut reply = self.api.send(&Page { cursor, changes }).await?;
+        attribute_later_times(&mut reply.differences, items);
         self.receipts.push(reply.receipt.take().ok_or(Error::Response("receipt"))?);
         self.cursor = reply.cursor.take();
         Ok(reply)
     }
 
     /// Returns the next page of what only Charter has, or `None` after the last page.
-    pub(crate) async fn surplus(&mut self) -> Result<Option<Reply>, Error> {
+    pub(crate) async fn surplus(&mut self) -> Result<Option<ComparisonResponse>, Error> {
         let Some(cursor) = &self.cursor else { return Ok(None) };
-        let mut reply =
-            self.api.send(&Continuation { cursor, changes: None, receipts: Some(&self.receipts) }).await?;
+        let receipts = Some(self.receipts.clone());
+        let end =
+            ComparisonRequest { cursor: Some(cursor.clone()), receipts, ..ComparisonRequest::default() };
+        let mut reply = self.api.send(&end).await?;
         self.cursor = reply.cursor.take();
         Ok(Some(reply))
     }
+}
+
+/// The later times of grants are sent after all items of a page. This gives their differences to their own items.
+fn attribute_later_times(differences: &mut Vec<MirrorDifference>, items: &[Item]) {
+    let owners: Vec<usize> = items
+        .iter()
+        .enumerate()
+        .flat_map(|(index, item)| item.later_times.iter().map(move |_| index))
+        .collect();
+    if owners.is_empty() {
+        return;
+    }
+    for difference in differences.iter_mut() {
+        let owner = difference.item.and_then(|index| owners.get(index.checked_sub(items.len())?));
+        difference.item = owner.copied().or(difference.item);
+    }
+    // Of an item's differences, a refused one counts.
+    differences.sort_by_key(|difference| (difference.item, difference.not_repaired.is_none()));
+    differences.dedup_by_key(|difference| difference.item);
 }

@@ -1,7 +1,7 @@
 //! What all comparisons of one run share.
 
 use crate::{
-    api::{Api, Beginning, Withhold},
+    api::Api,
     database::{Address, Connection, CounterRow, Lock, Patience},
     error::Error,
     file::{CheckedFile, Queries},
@@ -10,6 +10,7 @@ use crate::{
     tables::{Reader, Reading},
 };
 use charter_client::Client;
+use charter_client::types::{ComparisonRequest, Withhold};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use uuid::Uuid;
 
@@ -33,18 +34,18 @@ impl Settings {
 
     /// Has the server check the file's types. Returns the application's folder, as `folder:<id>`.
     pub(crate) async fn check_with_server(&self) -> Result<String, Error> {
-        let beginning = Beginning {
-            types: self.queries.object_types().collect(),
-            split_by: self.queries.container_type.as_deref(),
+        let beginning = ComparisonRequest {
+            types: Some(self.queries.compared_types.iter().cloned().collect()),
+            split_by: self.queries.split_by.clone(),
             withhold: Some(Withhold { grants: true, members: true, stated_owners: Vec::new() }),
-            dry_run: true,
-            ..Beginning::default()
+            dry_run: Some(true),
+            ..ComparisonRequest::default()
         };
         match self.api.begin(&beginning).await {
             Ok(statement) => Ok(statement.container),
             Err(Error::Charter(charter_client::Error::Refused(refusal))) => {
                 let detail = refusal.detail().unwrap_or_default();
-                Err(match (refusal.code(), refusal.problem.get("field").and_then(|it| it.as_str())) {
+                Err(match (refusal.code(), refusal.field()) {
                     (Some("unknown_member"), _) => Error::OlderServer,
                     (_, Some("split_by")) => Error::File(format!("`container_type` is refused: {detail}")),
                     (_, Some(field)) if field.starts_with("types") => {
@@ -104,13 +105,18 @@ impl Context {
     }
 
     /// Returns the beginning of a comparison that deletes no user or customer at once.
-    pub(crate) fn beginning(&self) -> Beginning<'_> {
+    pub(crate) fn beginning(&self) -> ComparisonRequest {
+        let with_owners = self.reading.types_with_owners();
+        let types = self.file().compared_types.iter();
         let withhold = Withhold {
             grants: !self.file().has(&Source::Grants),
             members: !self.file().has(&Source::Members),
-            stated_owners: self.reading.types_with_owners(),
+            stated_owners: types
+                .filter(|it| with_owners.iter().any(|name| name == it.as_str()))
+                .cloned()
+                .collect(),
         };
-        Beginning { withhold: Some(withhold), ..Beginning::default() }
+        ComparisonRequest { withhold: Some(withhold), ..ComparisonRequest::default() }
     }
 
     pub(crate) async fn connect(&self) -> Result<Reader, Error> {

@@ -9,7 +9,7 @@ use crate::{
 };
 use charter_events::ObjectType;
 use serde::{Deserialize, Deserializer, de};
-use std::{collections::BTreeMap, fmt, sync::Arc, time::Duration};
+use std::{collections::BTreeMap, collections::BTreeSet, fmt, sync::Arc, time::Duration};
 
 const PASS_EVERY: Duration = Duration::from_secs(3_600);
 const PASS_EVERY_MIN: Duration = Duration::from_secs(1);
@@ -135,6 +135,9 @@ pub(crate) struct Query {
 #[derive(Debug)]
 pub(crate) struct Queries {
     pub(crate) container_type: Option<String>,
+    /// The same type, and those of `objects`, as requests name them.
+    pub(crate) split_by: Option<ObjectType>,
+    pub(crate) compared_types: BTreeSet<ObjectType>,
     pub(crate) pass_every: Duration,
     /// The users come first, and then the customers.
     pub(crate) all: Vec<Query>,
@@ -147,13 +150,6 @@ pub(crate) struct Queries {
 impl Queries {
     pub(crate) fn has(&self, source: &Source) -> bool {
         self.all.iter().any(|query| query.source == *source)
-    }
-
-    pub(crate) fn object_types(&self) -> impl Iterator<Item = &str> {
-        self.all.iter().filter_map(|query| match &query.source {
-            Source::Objects(object_type) => Some(object_type.as_str()),
-            _ => None,
-        })
     }
 
     /// Returns the source that has a row for each container.
@@ -189,15 +185,27 @@ impl Queries {
         }
         let pass_every = file.every.as_deref().map_or(Ok(PASS_EVERY), parse_interval)?;
         let container_type = file.container_type;
-        if let Some(Err(error)) = container_type.as_deref().map(str::parse::<ObjectType>) {
-            return Err(Error::File(format!("`container_type` is refused: {error}")));
-        }
+        let split_by =
+            container_type.as_deref().map(|name| parse_type("`container_type`", name)).transpose()?;
+        let object_types = all.iter().filter_map(|query| match &query.source {
+            Source::Objects(name) => Some(parse_type(&format!("the type `{name}` of `objects`"), name)),
+            _ => None,
+        });
+        let compared_types = object_types.collect::<Result<_, _>>()?;
         if file.tables.len() > TABLES_MAX {
             return Err(Error::File(format!("`tables` may have at most {TABLES_MAX} tables")));
         }
         let listed = |(name, entry)| ListedTable::new(name, entry, container_type.as_deref(), dialect);
         let tables = file.tables.into_iter().map(listed).collect::<Result<_, _>>()?;
-        let queries = Self { container_type, pass_every, all, marks: name_of_marks(file.marks)?, tables };
+        let queries = Self {
+            container_type,
+            split_by,
+            compared_types,
+            pass_every,
+            all,
+            marks: name_of_marks(file.marks)?,
+            tables,
+        };
         match queries.source_of_containers() {
             None if queries.has(&Source::Customers) => {
                 Err(Error::File("`customers` needs `container_type`, such as `folder`".to_owned()))
@@ -232,6 +240,10 @@ fn name_of_marks(name: Option<String>) -> Result<String, Error> {
     Err(Error::File(format!(
         "`marks` must be a name of at most {MARKS_NAME_CHARS_MAX} of `a-z`, `0-9` and `_`"
     )))
+}
+
+fn parse_type(what: &str, name: &str) -> Result<ObjectType, Error> {
+    name.parse().map_err(|error| Error::File(format!("{what} is refused: {error}")))
 }
 
 fn parse_interval(text: &str) -> Result<Duration, Error> {

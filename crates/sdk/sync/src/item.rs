@@ -1,7 +1,7 @@
 //! An item of a comparison, with what its place in the order of repairs depends on.
 
 use crate::{part::Part, report::Fault};
-use serde::{Serialize, Serializer};
+use charter_client::types::ChangeItem;
 use serde_json::{Map, Value, json, value::RawValue};
 use std::sync::Arc;
 
@@ -57,17 +57,35 @@ pub(crate) struct Item {
     /// The id in the column `container` of the item's row.
     pub(crate) container: Option<Box<str>>,
     pub(crate) json: Box<RawValue>,
+    /// The items for the same grant with other times. They are sent together, so that they replace none of each other.
+    pub(crate) later_times: Vec<Box<RawValue>>,
 }
 
 impl Item {
     pub(crate) fn new(kind: Kind, terms: &Terms, query: Option<Arc<str>>) -> Self {
         let json = raw(&json!({kind.member(): terms}));
-        Self { kind, is_removal: false, query, place: place_of(kind, terms), container: None, json }
+        Self {
+            kind,
+            is_removal: false,
+            query,
+            place: place_of(kind, terms),
+            container: None,
+            json,
+            later_times: Vec::new(),
+        }
     }
 
     pub(crate) fn removal(kind: Kind, terms: &Terms) -> Self {
         let json = raw(&json!({kind.member(): terms, "remove": true}));
-        Self { kind, is_removal: true, query: None, place: place_of(kind, terms), container: None, json }
+        Self {
+            kind,
+            is_removal: true,
+            query: None,
+            place: place_of(kind, terms),
+            container: None,
+            json,
+            later_times: Vec::new(),
+        }
     }
 
     /// Returns the item that takes everything from a user and deletes them.
@@ -76,7 +94,8 @@ impl Item {
     }
 
     /// Reads the item with which the server describes something that only Charter has.
-    pub(crate) fn of_surplus(change: &Value) -> Option<Self> {
+    pub(crate) fn of_surplus(change: &ChangeItem) -> Option<Self> {
+        let change = json!(change);
         let (member, terms) =
             change.as_object()?.iter().find_map(|(member, it)| Some((member, it.as_object()?)))?;
         let kind = match member.as_str() {
@@ -154,12 +173,6 @@ impl Item {
             code: code.to_owned(),
             detail: detail.into(),
         }
-    }
-}
-
-impl Serialize for Item {
-    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        self.json.serialize(serializer)
     }
 }
 

@@ -1,16 +1,29 @@
 //! What comparisons have found and done.
 
-use serde::{Deserialize, Serialize};
+use crate::error::Error;
+use charter_client::types::ItemOutcome;
+use serde::Serialize;
 use serde_json::value::RawValue;
 use std::fmt;
 
 /// What a repair does.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Serialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Outcome {
     Created,
     Changed,
     Removed,
+}
+
+impl Outcome {
+    pub(crate) const fn of(reported: ItemOutcome) -> Result<Self, Error> {
+        match reported {
+            ItemOutcome::Created => Ok(Self::Created),
+            ItemOutcome::Changed => Ok(Self::Changed),
+            ItemOutcome::Removed => Ok(Self::Removed),
+            ItemOutcome::Unchanged | ItemOutcome::Repeated => Err(Error::Response("outcome")),
+        }
+    }
 }
 
 /// Something that Charter has otherwise than the tables.

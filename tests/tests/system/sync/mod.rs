@@ -12,5 +12,6 @@ mod refusals;
 mod restores;
 mod rules;
 mod staleness;
+mod times;
 mod tracker;
 mod triggers;

@@ -137,6 +137,17 @@ impl Tracker {
         command
     }
 
+    /// Runs `charter import grants` for a file of CSV, and returns each line's outcome.
+    pub(super) fn import_grants(&self, csv: &str, options: &[&str]) -> Vec<String> {
+        fs::write(self.folder.path().join("grants.csv"), csv).unwrap();
+        let mut command = self.command_of_application();
+        let output =
+            command.args(["import", "grants", "grants.csv", "-o", "json"]).args(options).output().unwrap();
+        let lines: Vec<Value> =
+            serde_json::from_slice(&output.stdout).unwrap_or_else(|_| panic!("{output:?}"));
+        lines.iter().map(|line| line["outcome"].as_str().unwrap().to_owned()).collect()
+    }
+
     /// Runs `charter application confirm`, and returns what it prints.
     #[track_caller]
     pub(super) fn confirm(&self, arguments: &[&str]) -> String {

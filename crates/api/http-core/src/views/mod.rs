@@ -26,7 +26,7 @@ pub use lists::{
 };
 pub use objects::{external_id, object_path, object_ref, scope_ref};
 pub use resources::{
-    as_user, can_see_grant, denies, grant, grants, group, group_ref, parse_grant_id, permission, role,
+    as_user, can_see_grant, denies, grant, grants, group_ref, home_ref, parse_grant_id, permission, role,
     role_ref, subject_ref, user, user_ref, user_without_profile,
 };
 pub use user_names::{UserNames, printed_name};

@@ -67,23 +67,8 @@ pub fn user(request: &AuthenticatedRequest, view: &UserView<'_>, names: &UserNam
     }
 }
 
-/// Converts a group.
-pub fn group(request: &AuthenticatedRequest, view: &GroupView<'_>) -> dto::Group {
-    dto::Group {
-        gives: None,
-        created_by_caller: None,
-        id: view.id,
-        slug: request.slug(view.reference),
-        home: home_ref(request, view.reference),
-        built_in: view.is_built_in,
-        name: view.name.to_string(),
-        external_id: view.external_id.map(ToString::to_string),
-        members: view.member_count as u64,
-        changed_at: view.changed_at,
-    }
-}
-
-fn home_ref(request: &AuthenticatedRequest, stored_slug: &str) -> Option<dto::ObjectRef> {
+/// Returns the home that the stored slug of a group or role names.
+pub fn home_ref(request: &AuthenticatedRequest, stored_slug: &str) -> Option<dto::ObjectRef> {
     let home = request.policy.object(request.policy.home_of_slug(stored_slug)?)?;
     Some(object_ref(request, &home))
 }

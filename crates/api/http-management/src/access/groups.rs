@@ -11,9 +11,7 @@ use charter_commands::{
     RemoveMember, RenameGroup, SetGroupExternalId,
 };
 use charter_control::{Precondition, Receipt, Request, is_id};
-use charter_events::{
-    CorePermission, DisplayName, ExternalId, GroupId, QualifiedSlug, Scope, Slug, SlugInHome, UserId,
-};
+use charter_events::{CorePermission, GroupId, Scope, SlugInHome, UserId};
 use charter_http::{
     handler_parts::{named_member, naming_home},
     views::{
@@ -61,7 +59,7 @@ pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<GroupPage> 
     } else {
         page_of_installation(&request, &page)?
     };
-    let items = found.iter().map(|group| views::group(&request, group)).collect();
+    let items = found.iter().map(|group| to_group(&request, group)).collect();
     let complete = home.is_some() || homes::reads_all_homes(&request, CorePermission::GroupRead);
     Ok(ApiResponse::ok(policy.version(), GroupPage { items, next, complete }))
 }
@@ -80,25 +78,14 @@ fn page_of_installation<'a>(
     search::groups(request, page, |group| shows_all || is_shown(group))
 }
 
-// The struct of this name in `charter_api_types` is public, so its `slug` can't change its type.
-/// A group to create.
-#[derive(Debug, serde::Deserialize, utoipa::ToSchema)]
-#[serde(deny_unknown_fields)]
-pub(crate) struct GroupCreate {
-    /// The unique name of the group, or `<folder>/<slug>` in a home. Only administrators can change it.
-    #[schema(value_type = String, pattern = "^([ -~]{1,256}/)?[a-z0-9][a-z0-9_.-]{0,127}$", example = "ops")]
-    slug: QualifiedSlug,
-    /// The display name. Without it, the slug is shown.
-    #[serde(default)]
-    #[schema(value_type = Option<String>, max_length = 128)]
-    name: Option<DisplayName>,
-}
-
 /// Creates a group.
 #[describe(operation_id = "create_group", tag = "groups",
-    request_body = GroupCreate,
+    request_body = dto::GroupCreate,
     responses((status = 201, description = "The new group", body = dto::Group)))]
-pub(crate) async fn create(request: AuthenticatedRequest, body: Body<GroupCreate>) -> ApiResult<dto::Group> {
+pub(crate) async fn create(
+    request: AuthenticatedRequest,
+    body: Body<dto::GroupCreate>,
+) -> ApiResult<dto::Group> {
     let Body { value: new, hash } = body;
     let name = new.name.map_or_else(|| slug_as_name(&new.slug.local), Ok)?;
     let receipt = request
@@ -122,36 +109,20 @@ pub(crate) async fn get(request: AuthenticatedRequest) -> ApiResult<dto::Group> 
     let created_by_caller = Some(request.policy.has_created_group(request.user, view.id));
     let gives =
         if request.params.is_true(DETAILS)? { Some(group_access(&request, view.id).await) } else { None };
-    let group = dto::Group { created_by_caller, gives, ..views::group(&request, &view) };
+    let group = dto::Group { created_by_caller, gives, ..to_group(&request, &view) };
     let changed_at = group.changed_at;
     Ok(ApiResponse::ok(request.policy.version(), group).etag(changed_at))
-}
-
-// The struct of this name in `charter_api_types` is public, so it can't gain `external_id`.
-/// Changes to a group. Absent members stay as they are.
-#[derive(Debug, serde::Deserialize, utoipa::ToSchema)]
-#[serde(deny_unknown_fields)]
-pub(crate) struct GroupPatch {
-    /// The unique name. Only administrators can change it, because scripts and files name the group by it.
-    #[serde(default, deserialize_with = "dto::required")]
-    #[schema(value_type = Option<String>, pattern = "^[a-z0-9][a-z0-9_.-]{0,127}$")]
-    slug: Option<Slug>,
-    /// The display name.
-    #[serde(default, deserialize_with = "dto::required")]
-    #[schema(value_type = Option<String>, max_length = 128)]
-    name: Option<DisplayName>,
-    /// The id of the group in another system. Null removes it.
-    #[serde(default, deserialize_with = "dto::required")]
-    #[schema(value_type = Option<String>, max_length = 256)]
-    external_id: Option<Option<ExternalId>>,
 }
 
 /// Renames a group, or sets its external id.
 #[describe(operation_id = "edit_group", tag = "groups",
     params(("id" = String, Path, description = "The group's id or slug")),
-    request_body(content = GroupPatch, content_type = "application/merge-patch+json"),
+    request_body(content = dto::GroupPatch, content_type = "application/merge-patch+json"),
     responses((status = 200, description = "The changed group", body = dto::Group)))]
-pub(crate) async fn patch(request: AuthenticatedRequest, body: Patch<GroupPatch>) -> ApiResult<dto::Group> {
+pub(crate) async fn patch(
+    request: AuthenticatedRequest,
+    body: Patch<dto::GroupPatch>,
+) -> ApiResult<dto::Group> {
     let group = path_group(&request, CorePermission::GroupEdit)?;
     let name = body.value.name.unwrap_or_else(|| group.name.clone());
     let rename: Command = match body.value.slug {
@@ -365,5 +336,20 @@ async fn group_after(
 ) -> Result<dto::Group, Problem> {
     let request = request.after_command(receipt, |policy| policy.group(id).is_some()).await?;
     let view = request.policy.group(id).ok_or_else(Problem::not_found)?;
-    Ok(views::group(&request, &view))
+    Ok(to_group(&request, &view))
+}
+
+fn to_group(request: &AuthenticatedRequest, view: &GroupView<'_>) -> dto::Group {
+    dto::Group {
+        gives: None,
+        created_by_caller: None,
+        id: view.id,
+        slug: request.slug(view.reference),
+        home: views::home_ref(request, view.reference),
+        built_in: view.is_built_in,
+        name: view.name.to_string(),
+        external_id: view.external_id.map(ToString::to_string),
+        members: view.member_count as u64,
+        changed_at: view.changed_at,
+    }
 }

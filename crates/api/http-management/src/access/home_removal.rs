@@ -1,7 +1,7 @@
 //! Lists the ordinary deletions that remove a home. The caller sends them, because a home may be too large for one
 //! command.
 
-use charter_api_types as dto;
+use charter_api_types::{self as dto, CeilingTerms, ChangeItem, GroupItem, ObjectItem, RoleItem};
 use charter_commands::{
     Code,
     homes::{RemovalStep, removal_steps},
@@ -13,7 +13,6 @@ use charter_http_core::{
     request_context::{AuthenticatedRequest, RequiredPermission},
     response::{ApiResponse, ApiResult},
 };
-use serde_json::{Value, json};
 
 const STEPS_PER_REQUEST: usize = 500;
 
@@ -53,20 +52,20 @@ pub(crate) async fn plan(request: AuthenticatedRequest) -> ApiResult<dto::HomeRe
 }
 
 /// Names everything by id, because a key may have passed to a new object by the time that the item is sent.
-fn item(request: &AuthenticatedRequest, step: &RemovalStep) -> Option<Value> {
+fn item(request: &AuthenticatedRequest, step: &RemovalStep) -> Option<ChangeItem> {
     let policy = &request.policy;
     Some(match *step {
-        RemovalStep::Role(id) => json!({"role": {"slug": id}, "remove": true}),
-        RemovalStep::Group(id) => json!({"group": {"slug": policy.group(id)?.slug}, "remove": true}),
+        RemovalStep::Role(id) => ChangeItem::removal(RoleItem::new(id.to_string())),
+        RemovalStep::Group(id) => ChangeItem::removal(GroupItem::new(policy.group(id)?.slug.clone().into())),
         RemovalStep::Ceiling(id) => {
             let terms = policy.ceiling(id)?;
             let container = terms.scope.object()?;
             let scope = format!("{}:{container}", request.type_name(policy.type_of_object(container)?));
-            json!({"ceiling": {"slug": terms.slug, "scope": scope}, "remove": true})
+            ChangeItem::removal(CeilingTerms::new(terms.slug.clone(), scope))
         }
         RemovalStep::Object(id) => {
             let object_type = request.type_name(policy.type_of_object(id)?);
-            json!({"object": {"type": object_type, "external_id": id}, "remove": true})
+            ChangeItem::removal(ObjectItem::new(object_type, id.to_string().parse().ok()?))
         }
     })
 }

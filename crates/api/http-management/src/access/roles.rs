@@ -5,7 +5,7 @@ use crate::{own_resources, views};
 use charter_api_types as dto;
 use charter_commands::{ChangeRole, Code, CreateRole, DeleteRole};
 use charter_control::Receipt;
-use charter_events::{CorePermission, DisplayName, Pattern, QualifiedSlug, RoleId, RoleScope, Scope, Slug};
+use charter_events::{CorePermission, DisplayName, Pattern, RoleId, RoleScope, Scope, Slug};
 use charter_http::{
     handler_parts::naming_home,
     views::{
@@ -75,32 +75,14 @@ fn page_of_installation<'a>(
     search::roles(request, page, |role| shows_all || is_shown(role))
 }
 
-// The struct of this name in `charter_api_types` is public, so its `slug` can't change its type.
-/// A role to create.
-#[derive(Debug, serde::Deserialize, utoipa::ToSchema)]
-#[serde(deny_unknown_fields)]
-pub(crate) struct RoleCreate {
-    /// The unique name of the role, or `<folder>/<slug>` in a home. It can't be changed later.
-    #[schema(value_type = String, pattern = "^([ -~]{1,256}/)?[a-z0-9][a-z0-9_.-]{0,127}$", example = "server-operator")]
-    slug: QualifiedSlug,
-    /// The display name. Without it, the slug is shown.
-    #[serde(default)]
-    #[schema(value_type = Option<String>, max_length = 128)]
-    name: Option<DisplayName>,
-    /// The scopes that the role can be granted on. They can't be changed later.
-    #[schema(value_type = dto::RoleScopeSchema)]
-    scope: RoleScope,
-    /// The permissions of the role: at most 1,000 keys and patterns.
-    #[serde(default)]
-    #[schema(value_type = Vec<String>, max_items = 1000, example = json!(["minecraft.server.*"]))]
-    permissions: Vec<Pattern>,
-}
-
 /// Creates a role.
 #[describe(operation_id = "create_role", tag = "roles",
-    request_body = RoleCreate,
+    request_body = dto::RoleCreate,
     responses((status = 201, description = "The new role", body = dto::Role)))]
-pub(crate) async fn create(request: AuthenticatedRequest, body: Body<RoleCreate>) -> ApiResult<dto::Role> {
+pub(crate) async fn create(
+    request: AuthenticatedRequest,
+    body: Body<dto::RoleCreate>,
+) -> ApiResult<dto::Role> {
     let Body { value: new, hash } = body;
     let name = new.name.map_or_else(|| slug_as_name(&new.slug.local), Ok)?;
     let command = CreateRole {

@@ -14,7 +14,6 @@ use charter_http_core::{
     views::{UserNames, scope_ref},
 };
 use charter_policy::{Caller, Integration};
-use std::collections::BTreeMap;
 
 /// A refusal repeats what the application has sent, which may name any of its objects and users.
 const NEEDED_PERMISSIONS: [CorePermission; 3] =
@@ -28,8 +27,6 @@ pub(crate) struct ConnectionWithChecks {
     /// The last 50 checks, the newest first. A batch contributes its first check, and the check that it was refused
     /// for.
     recent_checks: Vec<RecentCheck>,
-    /// For each language of the snippets that has an SDK: shell commands that install the SDK from `CHARTER_URL`.
-    install_commands: BTreeMap<String, String>,
 }
 
 /// Returns the last checks and the last refusal of an integration, and programs that send a first check.
@@ -67,8 +64,9 @@ pub(crate) async fn get(request: AuthenticatedRequest) -> ApiResult<ConnectionWi
         snippets: example(&request, integration, &names)
             .map(|example| example.snippets())
             .unwrap_or_default(),
+        install_commands: install_commands(),
     };
-    let response = ConnectionWithChecks { connection, recent_checks, install_commands: install_commands() };
+    let response = ConnectionWithChecks { connection, recent_checks };
     Ok(ApiResponse::ok(request.policy.version(), response))
 }
 

@@ -88,12 +88,9 @@ fn draft(description: dto::ApplicationDescription) -> Result<dto::ApplicationDra
 }
 
 fn role_of_file(role: dto::CatalogRole) -> dto::RoleCreate {
-    dto::RoleCreate {
-        slug: role.slug,
-        name: role.name,
-        scope: RoleScope::Object,
-        permissions: role.permissions,
-    }
+    let mut new = dto::RoleCreate::new(role.slug.into(), RoleScope::Object, role.permissions);
+    new.name = role.name;
+    new
 }
 
 fn catalog_of(namespace: &str, types: &[dto::TypeDescription]) -> Result<dto::CatalogDocument, Problem> {
@@ -170,12 +167,14 @@ fn role<'a>(
     slug: &str,
     keys: impl Iterator<Item = &'a str>,
 ) -> Result<dto::RoleCreate, Problem> {
-    Ok(dto::RoleCreate {
-        slug: parse(slug, "name")?,
-        name: Some(parse(&in_words(&format!("{application} {slug}")), "name")?),
-        scope: RoleScope::Object,
-        permissions: keys.map(|key| parse::<Pattern>(key, "catalog")).collect::<Result<_, _>>()?,
-    })
+    let permissions = keys.map(|key| parse::<Pattern>(key, "catalog")).collect::<Result<_, _>>()?;
+    let mut new = dto::RoleCreate::new(
+        parse::<charter_events::Slug>(slug, "name")?.into(),
+        RoleScope::Object,
+        permissions,
+    );
+    new.name = Some(parse(&in_words(&format!("{application} {slug}")), "name")?);
+    Ok(new)
 }
 
 fn describe_permission(action: &str, object_type: &str) -> String {

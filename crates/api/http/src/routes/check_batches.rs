@@ -21,7 +21,7 @@ const BATCH_CHECKS_MAX: usize = 1_000;
 /// `deny_unknown_objects` is set. An unknown type is refused then too. A check of a platform-wide permission on an
 /// object is denied with `does_not_apply`, and the other checks are answered.
 #[describe(operation_id = "check_batch", tag = "questions",
-    request_body = dto::CheckBatchWithParents,
+    request_body = dto::CheckBatchRequest,
     responses((status = 200, description = "The decisions, in the order of the checks",
                body = dto::CheckBatchResponse)))]
 pub(crate) async fn decisions(request: AuthenticatedRequest, body: JsonBytes) -> ApiResult<JsonText> {
@@ -44,7 +44,7 @@ pub(crate) async fn decisions(request: AuthenticatedRequest, body: JsonBytes) ->
 ///
 /// The request and its refusals are those of `POST /api/v1/check/batch`.
 #[describe(operation_id = "check_batch_short", tag = "questions",
-    request_body = dto::CheckBatchWithParents,
+    request_body = dto::CheckBatchRequest,
     responses((status = 200, description = "One boolean for each check", body = dto::ShortCheckBatchResponse)))]
 pub(crate) async fn short(
     request: AuthenticatedRequest,

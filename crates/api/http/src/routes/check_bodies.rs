@@ -9,7 +9,7 @@ use serde::{
 };
 use std::{fmt, marker::PhantomData};
 
-/// A borrowed [`dto::CheckWithParent`].
+/// A borrowed [`dto::CheckRequest`].
 #[derive(Debug, PartialEq, Eq)]
 pub(super) struct Question<'a> {
     pub(super) user: Option<&'a str>,
@@ -19,8 +19,8 @@ pub(super) struct Question<'a> {
 }
 
 impl<'a> Question<'a> {
-    pub(super) fn of(request: &'a dto::CheckWithParent) -> Self {
-        let dto::CheckWithParent { user, permission, object, parent, .. } = request;
+    pub(super) fn of(request: &'a dto::CheckRequest) -> Self {
+        let dto::CheckRequest { user, permission, object, parent, .. } = request;
         Self { user: user.as_deref(), permission, object: object.as_deref(), parent: parent.as_deref() }
     }
 
@@ -34,7 +34,7 @@ impl<'a> Question<'a> {
     }
 }
 
-/// A borrowed [`dto::CheckBatchWithParents`].
+/// A borrowed [`dto::CheckBatchRequest`].
 #[derive(Debug, PartialEq, Eq)]
 pub(super) struct Batch<'a> {
     pub(super) user: Option<&'a str>,
@@ -50,9 +50,9 @@ pub(super) struct Check<'a> {
 }
 
 impl<'a> Batch<'a> {
-    pub(super) fn of(request: &'a dto::CheckBatchWithParents) -> Self {
-        let dto::CheckBatchWithParents { user, checks, deny_unknown_objects, .. } = request;
-        let checks = checks.iter().map(|dto::CheckItemWithParent { permission, object, parent, .. }| Check {
+    pub(super) fn of(request: &'a dto::CheckBatchRequest) -> Self {
+        let dto::CheckBatchRequest { user, checks, deny_unknown_objects, .. } = request;
+        let checks = checks.iter().map(|dto::CheckItem { permission, object, parent, .. }| Check {
             permission,
             object: object.as_deref(),
             parent: parent.as_deref(),
@@ -166,14 +166,14 @@ mod tests {
         let key: PermissionKey = "a.b.c".parse().unwrap();
         let find_key = |text: &str| (text == key.as_str()).then_some(&key);
         if let Some(usual) = Question::read_usual(body, find_key) {
-            let strict = parse::<dto::CheckWithParent>(body).ok();
+            let strict = parse::<dto::CheckRequest>(body).ok();
             assert_eq!(Some(usual), strict.as_ref().map(Question::of), "{}", String::from_utf8_lossy(body));
             return true;
         }
         let Some(usual) = Batch::read_usual(body, find_key) else {
             return false;
         };
-        let strict = parse::<dto::CheckBatchWithParents>(body).ok();
+        let strict = parse::<dto::CheckBatchRequest>(body).ok();
         assert_eq!(Some(usual), strict.as_ref().map(Batch::of), "{}", String::from_utf8_lossy(body));
         true
     }

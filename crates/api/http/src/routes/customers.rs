@@ -1,8 +1,8 @@
 //! The list of customers.
 
 use crate::views::{UserNames, role_ref};
-use charter_api_types as dto;
-use charter_events::{CorePermission, DisplayName, ObjectId, ObjectType, Scope, Timestamp, UserId};
+use charter_api_types::{Customer, CustomerDetails};
+use charter_events::{CorePermission, ObjectId, Scope, UserId};
 use charter_http_core::{
     describe, filtered_page,
     parameter::Parameter,
@@ -33,53 +33,6 @@ const OBJECTS_COUNTED_MAX: usize = 10_000;
 const MANAGERS_COUNTED_MAX: usize = 1_000;
 /// The most managers and the most roles that are named of one customer.
 const NAMED_MAX: usize = 3;
-
-/// A customer of an integration.
-#[derive(Debug, serde::Serialize, utoipa::ToSchema)]
-pub(crate) struct Customer {
-    /// The id of the customer's container.
-    #[schema(value_type = uuid::Uuid)]
-    id: ObjectId,
-    /// The type of the container.
-    #[serde(rename = "type")]
-    #[schema(value_type = String, example = "folder")]
-    object_type: ObjectType,
-    /// The key of the customer in its application.
-    external_id: String,
-    /// The display name.
-    #[schema(value_type = String)]
-    name: DisplayName,
-    /// Whether a change for a user is refused if it takes away the last permanent holder of `core.grant.manage`.
-    keep_administrator: bool,
-    /// Present if the request asks for it.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    #[schema(nullable = false)]
-    details: Option<CustomerDetails>,
-}
-
-/// What a customer has.
-#[derive(Debug, serde::Serialize, utoipa::ToSchema)]
-struct CustomerDetails {
-    /// When the container was created.
-    #[schema(value_type = String, format = DateTime)]
-    created_at: Timestamp,
-    /// The number of members.
-    member_count: usize,
-    /// The number of objects in the container, at any depth.
-    object_count: usize,
-    /// `false` if there are more objects than the 10,000 that are counted.
-    objects_complete: bool,
-    /// The first three members who may share the container, because they have `core.grant.manage` on it.
-    managers: Vec<dto::UserRef>,
-    /// The number of such members.
-    manager_count: usize,
-    /// `false` if more than 1,000 users have that permission. Then there may be more managers.
-    managers_complete: bool,
-    /// The first three of the customer's own roles.
-    roles: Vec<dto::RoleRef>,
-    /// The number of its own roles.
-    role_count: usize,
-}
 
 filtered_page!(CustomerPage of Customer as List_Customer);
 
@@ -115,7 +68,7 @@ pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<CustomerPag
     let mut items: Vec<Customer> = homes.into_iter().filter_map(|home| customer(&request, home)).collect();
     if wants_details {
         for item in &mut items {
-            item.details = details(&request, item.id).await;
+            item.details = details(&request, ObjectId::new(item.id)).await;
         }
     }
     let complete = request.reads_everywhere(CorePermission::GrantRead);
@@ -152,10 +105,10 @@ fn visible_homes(request: &AuthenticatedRequest) -> Result<Vec<ObjectId>, Proble
 fn customer(request: &AuthenticatedRequest, home: ObjectId) -> Option<Customer> {
     let container = request.policy.object(home)?;
     Some(Customer {
-        id: home,
-        object_type: request.type_name(container.object_type),
+        id: home.as_uuid(),
+        container_type: request.type_name(container.object_type).to_string(),
         external_id: request.external_id(&container),
-        name: container.name.clone(),
+        name: container.name.to_string(),
         keep_administrator: request.policy.keeps_administrator(home),
         details: None,
     })

@@ -23,7 +23,7 @@ use charter_http_core::{
 ///
 /// All users can check their own permissions. The decision then also depends on the token of the request.
 #[describe(operation_id = "check", tag = "questions",
-    request_body = dto::CheckWithParent,
+    request_body = dto::CheckRequest,
     responses((status = 200, description = "The decision", body = dto::Decision)))]
 pub(crate) async fn check(request: AuthenticatedRequest, body: JsonBytes) -> ApiResult<JsonText> {
     let unusual;
@@ -50,11 +50,11 @@ pub(crate) async fn check(request: AuthenticatedRequest, body: JsonBytes) -> Api
 /// The response has the names and the grants behind the decision, the grants that lost, and the scopes in the order of
 /// their evaluation. With `details=true` it also has the grants that are not yet or no longer active.
 #[describe(operation_id = "explain", tag = "questions",
-    request_body = dto::CheckWithParent,
+    request_body = dto::CheckRequest,
     responses((status = 200, description = "The decision with its explanation", body = dto::Explanation)))]
 pub(crate) async fn explain(
     request: AuthenticatedRequest,
-    body: Body<dto::CheckWithParent>,
+    body: Body<dto::CheckRequest>,
 ) -> ApiResult<dto::Explanation> {
     let question = body.value;
     let user = question.user.as_deref();

@@ -25,11 +25,11 @@ const PARENT_TYPES_MAX: usize = 100;
 /// objects on which they have it, and `complete` says whether that leaves any out. For an integration, it
 /// selects only what lies in its folder.
 #[describe(operation_id = "filter", tag = "questions",
-    request_body = dto::ContainerFilterRequest,
+    request_body = dto::FilterRequest,
     responses((status = 200, description = "The filter", body = dto::FilterResponse)))]
 pub(crate) async fn filter(
     request: AuthenticatedRequest,
-    body: Body<dto::ContainerFilterRequest>,
+    body: Body<dto::FilterRequest>,
 ) -> ApiResult<dto::FilterResponse> {
     let mut question = body.value;
     views::require_for_objects(&request, &question.permission, "permission")?;
@@ -55,7 +55,7 @@ pub(crate) async fn filter(
 
 fn evaluate(
     request: &AuthenticatedRequest,
-    question: &dto::ContainerFilterRequest,
+    question: &dto::FilterRequest,
     user: UserId,
     within: Option<ObjectId>,
 ) -> Result<dto::FilterResponse, Problem> {

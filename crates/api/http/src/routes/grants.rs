@@ -1,7 +1,10 @@
 //! The routes for grants.
 
-use crate::views::access::beaten_denies::{self, Examined};
-use crate::views::{self, GrantFilter, lists::filters};
+use crate::views::{
+    self, GrantFilter,
+    access::beaten_denies::{self, Examined},
+    lists::filters,
+};
 use charter_api_types as dto;
 use charter_commands::{
     Code, Command, CommandBatch, IssueGrant, Purpose, RevokeGrant, SetInheritance, TransferObject,
@@ -298,7 +301,7 @@ fn to_command(request: &AuthenticatedRequest, new: &dto::GrantCreate) -> Result<
     })
 }
 
-pub(super) fn content(request: &AuthenticatedRequest, new: &dto::GrantCreate) -> Result<Content, Problem> {
+fn content(request: &AuthenticatedRequest, new: &dto::GrantCreate) -> Result<Content, Problem> {
     content_of(request, new.role.as_deref(), new.permissions.as_deref())
 }
 
@@ -307,17 +310,35 @@ pub fn content_of(
     role: Option<&str>,
     permissions: Option<&[charter_events::PermissionKey]>,
 ) -> Result<Content, Problem> {
-    match (role, permissions) {
-        (Some(role), None) => Ok(Content::Role(request.resolve_role(role).unwrap_or(RoleId::UNKNOWN))),
-        (None, Some(keys)) => Ok(Content::Keys(keys.to_vec())),
-        (None, None) => Err(Problem::invalid_member(
-            codes::MISSING_MEMBER,
-            "role",
-            "a grant needs a `role` or `permissions`",
-        )),
-        (Some(_), Some(_)) => {
-            let detail = "a grant has either a `role` or `permissions`, not both";
-            Err(Problem::invalid_member(ROLE_AND_PERMISSIONS, "permissions", detail))
+    Ok(match StatedContent::of(role, permissions)? {
+        StatedContent::Role(role) => Content::Role(request.resolve_role(role).unwrap_or(RoleId::UNKNOWN)),
+        StatedContent::Keys(keys) => Content::Keys(keys.to_vec()),
+    })
+}
+
+/// What a request wants a grant to give.
+pub(super) enum StatedContent<'a> {
+    Role(&'a str),
+    Keys(&'a [charter_events::PermissionKey]),
+}
+
+impl<'a> StatedContent<'a> {
+    pub(super) fn of(
+        role: Option<&'a str>,
+        permissions: Option<&'a [charter_events::PermissionKey]>,
+    ) -> Result<Self, Problem> {
+        match (role, permissions) {
+            (Some(role), None) => Ok(Self::Role(role)),
+            (None, Some(keys)) => Ok(Self::Keys(keys)),
+            (None, None) => Err(Problem::invalid_member(
+                codes::MISSING_MEMBER,
+                "role",
+                "a grant needs a `role` or `permissions`",
+            )),
+            (Some(_), Some(_)) => {
+                let detail = "a grant has either a `role` or `permissions`, not both";
+                Err(Problem::invalid_member(ROLE_AND_PERMISSIONS, "permissions", detail))
+            }
         }
     }
 }

@@ -3,7 +3,7 @@
 
 mod access_feed;
 mod allowed_objects;
-mod changes;
+pub(crate) mod changes;
 mod check_batches;
 mod check_bodies;
 mod comparisons;

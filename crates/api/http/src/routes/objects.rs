@@ -1,8 +1,8 @@
 //! The routes for objects and folders.
 
-use crate::views::access::leftovers;
 use crate::views::{
     self, Folders, UserNames,
+    access::leftovers,
     lists::search::{OWNER, PARENT, TYPE},
 };
 use charter_api_types as dto;
@@ -11,9 +11,7 @@ use charter_commands::{
     TransferObject, goals::Goal,
 };
 use charter_control::Receipt;
-use charter_events::{
-    CorePermission, DisplayName, ExternalId, Hash, ObjectId, ObjectType, RoleId, Scope, UserId,
-};
+use charter_events::{CorePermission, DisplayName, Hash, ObjectId, ObjectType, RoleId, Scope, UserId};
 use charter_http_core::{
     body::{Body, NoBody, Patch},
     budget::{Unfinished, run_part},
@@ -59,42 +57,15 @@ pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<dto::Object
     Ok(ApiResponse::ok(request.policy.version(), dto::ObjectList { items, next, total, complete }))
 }
 
-// The struct of this name in `charter_api_types` is public, so it can't gain a member.
-/// An object to create. The caller becomes its owner.
-#[derive(Debug, serde::Deserialize, utoipa::ToSchema)]
-#[serde(deny_unknown_fields)]
-pub(crate) struct ObjectCreate {
-    /// The type of the object.
-    #[serde(rename = "type")]
-    #[schema(value_type = String, example = "server")]
-    object_type: ObjectType,
-    /// The display name. The default is the external id or, without one, the type.
-    #[serde(default)]
-    #[schema(value_type = Option<String>, max_length = 128, example = "Survival")]
-    name: Option<DisplayName>,
-    /// The id of the object in another system. To set it, the caller needs the type's create permission platform-wide.
-    #[serde(default)]
-    #[schema(value_type = Option<String>, max_length = 256, example = "s1")]
-    external_id: Option<ExternalId>,
-    /// The folder to create the object in, as `folder:<id or external id>`. Without it, the object is created at the
-    /// top level.
-    #[serde(default)]
-    #[schema(example = "folder:eu")]
-    parent: Option<String>,
-    /// For an integration that acts for a user: the id or slug of the role that the user gets on the object. The object
-    /// then has no owner.
-    creator_role: Option<String>,
-}
-
 /// Creates an object.
 ///
 /// The caller becomes its owner.
 #[describe(operation_id = "create_object", tag = "objects",
-    request_body = ObjectCreate,
+    request_body = dto::ObjectCreate,
     responses((status = 201, description = "The new object", body = dto::ObjectRow)))]
 pub(crate) async fn create(
     request: AuthenticatedRequest,
-    body: Body<ObjectCreate>,
+    body: Body<dto::ObjectCreate>,
 ) -> ApiResult<dto::ObjectRow> {
     let Body { value: new, hash } = body;
     let object_type = request.stored_type(&new.object_type);

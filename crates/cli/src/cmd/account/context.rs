@@ -5,7 +5,7 @@ use crate::{
     contexts::{self, Context, ContextFile, Contexts},
     example::example,
     exit::{Exit, Failure, Outcome},
-    output::{TableLayout, as_sent, column},
+    output::{OWN_ROWS, TableLayout, column},
 };
 use charter_events::suggested_command;
 use serde_json::{Value, json};
@@ -41,6 +41,7 @@ pub(crate) enum Verb {
 }
 
 const SHAPE: TableLayout = TableLayout {
+    of: OWN_ROWS,
     columns: &[
         column("NAME", "/name"),
         column("CURRENT", "/current"),
@@ -49,7 +50,7 @@ const SHAPE: TableLayout = TableLayout {
         column("EXPIRES", "/expires_at"),
     ],
     name: "/name",
-    view: as_sent,
+    view: None,
 };
 
 pub(crate) fn run(app: &App, verb: Verb) -> Outcome {

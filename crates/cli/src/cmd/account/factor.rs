@@ -6,7 +6,7 @@ use crate::{
     client::{ApiResponse, Client, route},
     cmd::shared::{args::ConfirmArgs, names::user_name},
     exit::{Exit, Failure, Outcome},
-    output::{TableLayout, as_sent, column},
+    output::{TableLayout, column},
     prompts::{is_at_terminal, line_from_stdin},
 };
 use charter_api_types::{
@@ -55,6 +55,7 @@ pub(crate) enum Verb {
 }
 
 const FACTOR: TableLayout = TableLayout {
+    of: "Factor",
     columns: &[
         column("FACTOR", "/id"),
         column("KIND", "/kind"),
@@ -63,7 +64,7 @@ const FACTOR: TableLayout = TableLayout {
         column("CODES LEFT", "/codes_left"),
     ],
     name: "/id",
-    view: as_sent,
+    view: None,
 };
 
 pub(crate) async fn run(app: &App, verb: Verb) -> Outcome {
@@ -102,8 +103,7 @@ async fn list(app: &App, client: &Client, other_user: Option<&str>) -> Outcome<(
     };
     let response = client.get(&path, &[]).await?;
     let factors: Factors = response.parse()?;
-    let rows = response.body.get("items").and_then(Value::as_array);
-    app.out.rows(&FACTOR, rows.map(Vec::as_slice).unwrap_or_default())?;
+    app.out.rows(&FACTOR, &response.items()?)?;
     for factor in &factors.items {
         let id = factor.id;
         if factor.is_unreadable {

@@ -4,10 +4,9 @@
 use crate::{
     app::{App, Target},
     client::Client,
-    cmd::shared::values::is_true,
     contexts::{self, ContextFile},
     exit::{Exit, Failure, Outcome},
-    output::{TableLayout, as_sent, column},
+    output::{TableLayout, column},
     proof::{self, AnswerSource, Demand, browser, device},
 };
 use charter_api_types::{
@@ -15,7 +14,7 @@ use charter_api_types::{
     SignInMethods, SignInRequest,
 };
 use reqwest::Method;
-use serde_json::{Value, json};
+use serde_json::json;
 
 /// As whom to sign in.
 #[derive(Debug, clap::Args)]
@@ -53,6 +52,7 @@ pub(crate) struct StepUp {
 }
 
 const ME: TableLayout = TableLayout {
+    of: "CurrentUser",
     columns: &[
         column("USERNAME", "/user/username"),
         column("NAME", "/user/display_name"),
@@ -60,7 +60,7 @@ const ME: TableLayout = TableLayout {
         column("ADMINISTRATOR", "/administrator"),
     ],
     name: "/user/username /user/id",
-    view: as_sent,
+    view: None,
 };
 
 pub(crate) async fn login(app: &App, args: Args) -> Outcome {
@@ -123,8 +123,8 @@ async fn sign_in_with_code(
 
 /// The user is signed in, whatever this finds.
 async fn warn_of_required_factor(app: &App, client: &Client) {
-    match client.get("/user/me", &[]).await {
-        Ok(me) if is_true(&me.body, "must_add_factor") => app.out.warn(
+    match client.get("/user/me", &[]).await.and_then(|me| me.parse::<CurrentUser>()) {
+        Ok(me) if me.must_add_factor => app.out.warn(
             "You need a second factor before you can do anything else. Run `charter account factor add` now, or add \
              a passkey in the dashboard.",
         ),
@@ -201,13 +201,13 @@ pub(crate) async fn logout(app: &App) -> Outcome {
 pub(crate) async fn whoami(app: &App) -> Outcome {
     let client = app.client()?;
     let answer = client.get("/user/me", &[]).await?;
-    answer.parse::<CurrentUser>()?;
+    let count = answer.parse::<CurrentUser>()?.permissions.len();
     let mut body = answer.body;
     if let Some(members) = body.as_object_mut() {
         members.insert("server".to_owned(), json!(client.server()));
         if app.out.format() == crate::output::Format::Table {
             members.remove("object_types");
-            let count = members.get("permissions").and_then(Value::as_array).map_or(0, Vec::len);
+
             members.insert(
                 "permissions".to_owned(),
                 json!(format!("{count} platform-wide: `charter what me` lists them")),

@@ -3,16 +3,13 @@
 use super::tokens_in_bulk::{self, ReplaceArgs};
 use crate::{
     app::App,
-    client::{ApiResponse, Client, route},
-    cmd::shared::{
-        args::ConfirmArgs, names::without_user_prefix, table_layouts::TOKEN, times::parse_end,
-        values::is_true,
-    },
+    client::{ApiResponse, Client, route, typed},
+    cmd::shared::{args::ConfirmArgs, names::without_user_prefix, table_layouts::TOKEN, times::parse_end},
     example::example,
     exit::{Exit, Outcome},
     prompts::is_at_terminal,
 };
-use charter_api_types::{TokenIssued, TokenRequest};
+use charter_api_types::{Token, TokenIssued, TokenRequest};
 use charter_events::{DisplayName, Pattern, Timestamp};
 use reqwest::Method;
 
@@ -84,7 +81,13 @@ pub(crate) async fn run(app: &App, verb: Verb) -> Outcome {
         Verb::Ls { owner, .. } => {
             let tokens = client.list_unpaged(&owner.route(None)?).await?;
             app.out.rows(&TOKEN, &tokens)?;
-            if tokens.iter().any(|token| is_true(token, "secret_lost")) {
+            if tokens
+                .iter()
+                .map(typed)
+                .collect::<Outcome<Vec<Token>>>()?
+                .iter()
+                .any(|token| token.secret_lost)
+            {
                 app.out.warn("A token whose secret was lost in a restore does not work: create a new one.");
             }
         }

@@ -10,7 +10,7 @@ use crate::{
         values::counted,
     },
     exit::{Exit, Failure, Outcome},
-    output::{TableLayout, as_sent, column},
+    output::{OWN_ROWS, TableLayout, column},
 };
 use charter_api_types::{Token, TokenIssued, TokenRequest, User, UserStatus};
 use charter_events::UserKind;
@@ -18,6 +18,7 @@ use reqwest::Method;
 use serde_json::{Value, json};
 
 const LISTED: TableLayout = TableLayout {
+    of: OWN_ROWS,
     columns: &[
         column("USER", "/user"),
         column("TOKEN", "/token/id"),
@@ -26,10 +27,11 @@ const LISTED: TableLayout = TableLayout {
         column("SECRET LOST", "/token/secret_lost").if_set(),
     ],
     name: "/token/id",
-    view: as_sent,
+    view: None,
 };
 
 const REPLACED: TableLayout = TableLayout {
+    of: OWN_ROWS,
     columns: &[
         column("USER", "/user"),
         column("NAME", "/name"),
@@ -37,7 +39,7 @@ const REPLACED: TableLayout = TableLayout {
         column("RESULT", "/result"),
     ],
     name: "/secret",
-    view: as_sent,
+    view: None,
 };
 
 #[derive(Debug, clap::Args)]

@@ -12,15 +12,15 @@ use crate::{
         object_names::resolve_optional,
         period_report::{PeriodArgs, PeriodReport},
         table_layouts::{ALLOWED_USER, CEILING, EFFECTIVE, GRANT, OBJECT_REF},
-        values::{counted, is_true},
+        values::counted,
     },
     example::example,
     exit::{Exit, Failure, Outcome},
-    output::Format,
+    output::{Format, rows_of},
 };
 use charter_api_types::{
-    AllowedObjectsRequest, CheckRequest, Decision, DecisionReason, EffectiveRequest, EligibleAccess,
-    Explanation, WhoCanRequest,
+    AllowedObjectsRequest, AllowedObjectsResponse, CheckRequest, Decision, DecisionReason, EffectiveRequest,
+    EffectiveResponse, EligibleAccess, Explanation, PermissionState, WhoCanRequest, WhoCanResponse,
 };
 use charter_events::{PermissionKey, suggested_command};
 use charter_policy::periods::PermissionSelection;
@@ -130,10 +130,11 @@ const fn exit_code(decision: &Decision) -> Exit {
 impl Check {
     async fn send(self, app: &App, path: &str) -> Outcome<ApiResponse> {
         let client = app.client()?;
-        let object = resolve_optional(&client, self.object).await?;
-        let request = CheckRequest { user: user_unless_me(&self.user), permission: self.permission, object };
-        let parent = resolve_optional(&client, self.parent).await?;
-        client.post_query(path, &self.as_of.query(), &request.with_parent(parent)).await
+        let mut request = CheckRequest::new(self.permission);
+        request.user = user_unless_me(&self.user);
+        request.object = resolve_optional(&client, self.object).await?;
+        request.parent = resolve_optional(&client, self.parent).await?;
+        client.post_query(path, &self.as_of.query(), &request).await
     }
 }
 
@@ -181,15 +182,15 @@ pub(super) async fn explain(app: &App, args: Check) -> Outcome {
     let summary = if decision.does_not_apply { DOES_NOT_APPLY } else { &explanation.summary };
     app.out.value(&answer.body, || format!("{}, {summary}", yes_or_no(app, &decision)))?;
     if app.out.format() == Format::Table && !decision.does_not_apply {
-        if let Some(ceilings) = answer.body.get("ceilings").and_then(Value::as_array) {
+        if !explanation.ceilings.is_empty() {
             app.out.line("")?;
-            app.out.rows(&CEILING, ceilings)?;
+            app.out.rows(&CEILING, &rows_of(&explanation.ceilings))?;
         }
         let hidden_ceilings = decision.ceilings.len().saturating_sub(explanation.ceilings.len());
         if hidden_ceilings > 0 {
             app.out.note(&format!("Not shown: {} that you can't see.", counted(hidden_ceilings, "ceiling")));
         }
-        let grants = answer.body.get("grants").and_then(Value::as_array).cloned().unwrap_or_default();
+        let grants = rows_of(&explanation.grants);
         if !grants.is_empty() {
             app.out.line("")?;
             app.out.rows(&GRANT, &grants)?;
@@ -198,11 +199,9 @@ pub(super) async fn explain(app: &App, args: Check) -> Outcome {
         if hidden > 0 {
             app.out.note(&format!("Not shown: {} that you can't see.", counted(hidden, "grant")));
         }
-        if let Some(overruled) =
-            answer.body.get("overruled").and_then(Value::as_array).filter(|all| !all.is_empty())
-        {
+        if !explanation.overruled.is_empty() {
             app.out.line("\nOverruled:")?;
-            app.out.rows(&GRANT, overruled)?;
+            app.out.rows(&GRANT, &rows_of(&explanation.overruled))?;
         }
         let asking_may_help = !decision.allowed
             && !decision.unregistered
@@ -236,7 +235,7 @@ pub(crate) async fn who(app: &App, args: Who) -> Outcome {
         limit: Some(PAGE_ROWS),
         cursor: None,
     };
-    let query = PagedQuery { path: "/who-can", member: "users", query: args.as_of.query() };
+    let query = PagedQuery { path: "/who-can", read: page_of_users, query: args.as_of.query() };
     let page = |cursor| WhoCanRequest { cursor, ..request.clone() };
     let rows_max = if args.eligible { 0 } else { args.limit.limit };
     let found = fetch_rows(&app.client()?, &query, rows_max, page).await?;
@@ -276,7 +275,7 @@ pub(crate) async fn where_(app: &App, args: Where) -> Outcome {
         limit: Some(PAGE_ROWS),
         cursor: None,
     };
-    let query = PagedQuery { path: "/allowed-objects", member: "objects", query: args.as_of.query() };
+    let query = PagedQuery { path: "/allowed-objects", read: page_of_objects, query: args.as_of.query() };
     let page = |cursor| AllowedObjectsRequest { cursor, ..request.clone() };
     let found = fetch_rows(&app.client()?, &query, args.limit.limit, page).await?;
     if found.has_omissions {
@@ -309,11 +308,11 @@ pub(crate) async fn what(app: &App, args: What) -> Outcome {
         object: resolve_optional(&app.client()?, args.object).await?,
     };
     let answer = app.client()?.inspect("/effective", &args.as_of.query(), &request).await?;
-    let rows = answer.body.get("permissions").and_then(Value::as_array).cloned().unwrap_or_default();
-    let rows: Vec<Value> = rows.into_iter().filter(|row| !is_true(row, "does_not_apply")).collect();
-    let count = rows.len();
-    let is_set = |row: &Value| row.get("state").and_then(Value::as_str) != Some("not_set");
-    let rows: Vec<Value> = rows.into_iter().filter(|row| args.unset || is_set(row)).collect();
+    let mut permissions = answer.parse::<EffectiveResponse>()?.permissions;
+    permissions.retain(|it| !it.does_not_apply);
+    let count = permissions.len();
+    permissions.retain(|it| args.unset || it.state != PermissionState::NotSet);
+    let rows = rows_of(&permissions);
     note_only_platform_wide(app, request.object.is_none());
     app.out.rows(&EFFECTIVE, &rows)?;
     if rows.len() < count {
@@ -324,8 +323,8 @@ pub(crate) async fn what(app: &App, args: What) -> Outcome {
 }
 
 /// Fails if a response says that the permission is not one for the type of its objects.
-pub(super) fn refuse_if_not_applicable(response: &Value) -> Outcome<()> {
-    if is_true(response, "does_not_apply") {
+pub(super) fn refuse_if_not_applicable(does_not_apply: bool) -> Outcome<()> {
+    if does_not_apply {
         return Err(Failure::new(Exit::Denied, format!("does not apply: {DOES_NOT_APPLY}"))
             .hint("`charter application permission ls --type TYPE` lists the permissions that apply"));
     }
@@ -340,8 +339,33 @@ pub(super) fn note_incomplete(app: &App) {
 /// A paged query: its route, the member that holds the rows, and its parameters.
 struct PagedQuery {
     path: &'static str,
-    member: &'static str,
+    read: fn(&ApiResponse) -> Outcome<QueryPage>,
     query: Vec<(&'static str, String)>,
+}
+
+/// One page of a query.
+struct QueryPage {
+    rows: Vec<Value>,
+    next: Option<String>,
+    complete: bool,
+    eligibilities: EligibleAccess,
+}
+
+fn page_of_users(response: &ApiResponse) -> Outcome<QueryPage> {
+    let WhoCanResponse { users, next, eligibilities, does_not_apply, .. } = response.parse()?;
+    refuse_if_not_applicable(does_not_apply)?;
+    Ok(QueryPage {
+        rows: rows_of(&users),
+        next,
+        complete: true,
+        eligibilities: eligibilities.unwrap_or_default(),
+    })
+}
+
+fn page_of_objects(response: &ApiResponse) -> Outcome<QueryPage> {
+    let AllowedObjectsResponse { objects, next, complete, does_not_apply, .. } = response.parse()?;
+    refuse_if_not_applicable(does_not_apply)?;
+    Ok(QueryPage { rows: rows_of(&objects), next, complete, eligibilities: EligibleAccess::default() })
 }
 
 /// What the pages of a query hold.
@@ -366,16 +390,13 @@ async fn fetch_rows<R: Serialize>(
     let mut eligibilities = EligibleAccess::default();
     loop {
         let is_first = cursor.is_none();
-        let mut page = client.inspect(query.path, &query.query, &request(cursor)).await?.body;
+        let page = (query.read)(&client.inspect(query.path, &query.query, &request(cursor)).await?)?;
         if is_first {
-            eligibilities = eligible_access::of_response(&page)?;
+            eligibilities = page.eligibilities;
         }
-        refuse_if_not_applicable(&page)?;
-        has_omissions |= page.get("complete") == Some(&Value::Bool(false));
-        if let Some(Value::Array(items)) = page.get_mut(query.member).map(Value::take) {
-            rows.extend(items);
-        }
-        cursor = page.get("next").and_then(Value::as_str).map(str::to_owned);
+        has_omissions |= !page.complete;
+        rows.extend(page.rows);
+        cursor = page.next;
         if cursor.is_none() || rows.len() >= rows_max {
             let has_more = cursor.is_some() || rows.len() > rows_max;
             rows.truncate(rows_max);

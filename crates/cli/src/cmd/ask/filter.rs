@@ -6,16 +6,17 @@ use crate::{
     cmd::shared::{args::AsOfArgs, names::parse_permission, object_names::resolve_optional},
     example::example,
     exit::{Exit, Outcome},
-    output::{Format, TableLayout, as_sent, column},
+    output::{Format, OWN_ROWS, TableLayout, column},
 };
 use charter_api_types::{FilterRequest, FilterResponse};
 use charter_events::PermissionKey;
 use serde_json::{Value, json};
 
 const PART: TableLayout = TableLayout {
+    of: OWN_ROWS,
     columns: &[column("PART", "/part"), column("ID", "/id")],
     name: "/part+/id",
-    view: as_sent,
+    view: None,
 };
 
 #[derive(Debug, clap::Args)]
@@ -44,12 +45,9 @@ pub(crate) struct Args {
 pub(crate) async fn run(app: &App, args: Args) -> Outcome {
     let client = app.client()?;
     let folder = args.within.map(|text| if text.contains(':') { text } else { format!("folder:{text}") });
-    let request = FilterRequest {
-        user: user_unless_me(&args.user),
-        permission: args.permission,
-        object_type: args.object_type,
-        within: resolve_optional(&client, folder).await?,
-    };
+    let mut request = FilterRequest::new(args.permission, args.object_type);
+    request.user = user_unless_me(&args.user);
+    request.within = resolve_optional(&client, folder).await?;
     let query = args.as_of.query();
     let answer = match client.post_query("/filter", &query, &request).await {
         Err(failure) if failure.code.as_deref() == Some("containers_not_understood") => {
@@ -57,11 +55,12 @@ pub(crate) async fn run(app: &App, args: Args) -> Outcome {
             if !args.containers && app.out.format() != Format::Table {
                 return Err(failure.hint("add `--containers`"));
             }
-            client.post_query("/filter", &query, &request.with_containers()).await?
+            request.containers = true;
+            client.post_query("/filter", &query, &request).await?
         }
         answer => answer?,
     };
-    refuse_if_not_applicable(&answer.body)?;
+    refuse_if_not_applicable(answer.parse::<FilterResponse>()?.does_not_apply)?;
     let filter: FilterResponse = answer.parse()?;
     if !filter.complete {
         note_incomplete(app);

@@ -9,10 +9,16 @@ use self::gaps::{Gaps, Section};
 use crate::{
     app::App,
     client::{Client, route},
-    cmd::shared::{args::AsOfArgs, names::without_user_prefix, table_layouts, values::is_true},
+    cmd::shared::{args::AsOfArgs, names::without_user_prefix},
     exit::{Exit, Failure, Outcome},
+    output::rows_of,
 };
-use charter_api_types::EffectiveRequest;
+use charter_api_types::{
+    CurrentUser, EffectivePermission, EffectiveRequest, EffectiveResponse, Eligibility, Grant, GroupRef,
+    List, ObjectRow, PermissionState, Role, ScopeRef, Token, User, UserRef,
+};
+use charter_events::Timestamp;
+use serde::{Serialize, de::DeserializeOwned};
 use serde_json::{Map, Value, json};
 use std::collections::BTreeSet;
 
@@ -46,22 +52,53 @@ pub(super) async fn run(app: &App, user: &str, as_of: AsOfArgs) -> Outcome {
 /// The data of the report.
 #[derive(Debug, Default)]
 struct Report {
-    user: Value,
-    memberships: Vec<Value>,
-    /// Each grant has a member `through`: the slug of the group, or null for a grant of the user's own.
-    grants: Vec<Value>,
-    roles: Vec<Value>,
-    eligibilities: Vec<Value>,
-    /// Each place, with the permissions that are allowed or denied there.
-    places: Vec<Value>,
-    owned: Vec<Value>,
-    tokens: Vec<Value>,
+    user: Account,
+    memberships: Vec<GroupRef>,
+    grants: Vec<HeldGrant>,
+    roles: Vec<Role>,
+    eligibilities: Vec<Eligibility>,
+    places: Vec<Place>,
+    owned: Vec<ObjectRow>,
+    tokens: Vec<Token>,
     gaps: Gaps,
     /// On a server that does not mark its lists, only an administrator is known to see everything.
     is_by_administrator: bool,
     /// The versions at which the permissions were evaluated. If there are several, something changed in the meantime.
     versions: BTreeSet<u64>,
-    at: Value,
+    at: Option<Timestamp>,
+}
+
+/// What the caller may know about the user.
+#[derive(Debug, Serialize)]
+#[serde(untagged)]
+enum Account {
+    Whole(Box<User>),
+    /// The user is the caller, who may not read users.
+    Own(UserRef),
+    Named {
+        username: String,
+    },
+}
+
+impl Default for Account {
+    fn default() -> Self {
+        Self::Named { username: String::new() }
+    }
+}
+
+#[derive(Debug, Serialize, serde::Deserialize)]
+struct HeldGrant {
+    #[serde(flatten)]
+    grant: Grant,
+    /// The slug of the group, unless the grant is the user's own.
+    through: Option<String>,
+}
+
+/// A scope, with the permissions that are allowed or denied there.
+#[derive(Debug, Serialize)]
+struct Place {
+    place: String,
+    permissions: Vec<EffectivePermission>,
 }
 
 impl Report {
@@ -83,14 +120,14 @@ impl Report {
     }
 
     /// Reads the rows of a list, and notes if there are more.
-    async fn rows(
+    async fn rows<T: DeserializeOwned>(
         &mut self,
         client: &Client,
         section: Section,
         what: &str,
         path: &str,
         query: &[(&str, String)],
-    ) -> Outcome<Vec<Value>> {
+    ) -> Outcome<Vec<T>> {
         let listed = client.list(path, query, ROWS_MAX).await;
         let found = self.optional_part(section, what, listed)?;
         if found.may_hide_rows.unwrap_or(!self.is_by_administrator) {
@@ -99,7 +136,7 @@ impl Report {
         if found.has_more {
             self.gaps.note(section, &format!("{what}: all after the first {ROWS_MAX}"));
         }
-        Ok(found.rows)
+        found.parse()
     }
 }
 
@@ -120,7 +157,7 @@ async fn gather(app: &App, client: &Client, user: &str, as_of: AsOfArgs) -> Outc
     places(app, client, &mut report, (!is_caller).then_some(name.as_str()), as_of).await?;
     if as_of.is_now() {
         let path = if is_caller { "/user/me/tokens".to_owned() } else { route(&["users", &name, "tokens"])? };
-        let tokens = client.list_unpaged(&path).await;
+        let tokens = client.get(&path, &[]).await.and_then(|list| Ok(list.parse::<List<Token>>()?.items));
         report.tokens = report.optional_part(Section::Tokens, "API tokens", tokens)?;
     } else {
         report.gaps.note(Section::Tokens, "API tokens: they are only known for the current version");
@@ -135,42 +172,43 @@ async fn find_user(
     user: &str,
     as_of: AsOfArgs,
 ) -> Outcome<(bool, String)> {
-    let me = client.get("/user/me", &[]).await?.body;
-    let my = |member: &str| me.pointer(&format!("/user/{member}")).and_then(Value::as_str);
-    let requested = if user == "me" { my("id").unwrap_or(user) } else { without_user_prefix(user) };
-    let is_me = |name: &str| my("id") == Some(name) || my("username") == Some(name);
-    let shown = client.get(&route(&["users", requested])?, &as_of.query()).await;
-    match shown {
+    let me: CurrentUser = client.get("/user/me", &[]).await?.parse()?;
+    let my_id = me.user.id.to_string();
+    let requested = if user == "me" { &my_id } else { without_user_prefix(user) };
+    let is_me = |name: &str| name == my_id || me.user.username.as_deref() == Some(name);
+    let id = match client.get(&route(&["users", requested])?, &as_of.query()).await {
         Ok(shown) => {
-            report.user = shown.body;
+            let user: User = shown.parse()?;
             // A historical request is not refused for this: its answer has no profile.
-            if report.user.get("administrator").is_none_or(Value::is_null) {
+            if user.administrator.is_none() {
                 report.gaps.note(Section::Account, "account and groups: this needs core.user.read");
             }
-            match report.user.get("groups").and_then(Value::as_array).cloned() {
-                Some(groups) => report.memberships = groups,
+            match &user.groups {
+                Some(groups) => report.memberships.clone_from(groups),
                 None if report.gaps.affect(Section::Groups) => {}
                 None => report
                     .gaps
                     .note(Section::Groups, "groups, and grants through them: this needs core.group.read"),
             }
+            let id = user.id.to_string();
+            report.user = Account::Whole(Box::new(user));
+            id
         }
         Err(failure) if failure.status == Some(403) => {
             report.optional_part::<()>(Section::Account, "account and groups", Err(failure))?;
-            report.user = if is_me(requested) {
-                me.get("user").cloned().unwrap_or_default()
+            if is_me(requested) {
+                report.user = Account::Own(me.user.clone());
+                my_id.clone()
             } else {
-                json!({"username": requested})
-            };
+                report.user = Account::Named { username: requested.to_owned() };
+                requested.to_owned()
+            }
         }
         Err(failure) => return Err(failure),
-    }
-    let id = report.user.get("id").and_then(Value::as_str).unwrap_or(requested).to_owned();
+    };
     let is_caller = is_me(&id);
     // A historical request needs `core.audit.read`, and then hides nothing.
-    if as_of.is_now() {
-        report.is_by_administrator = is_true(&me, "administrator");
-    }
+    report.is_by_administrator = as_of.is_now() && me.administrator;
     if is_caller {
         report.gaps.note_limited_token(&me);
     }
@@ -179,18 +217,15 @@ async fn find_user(
 
 /// Adds the user's own grants, then those of their groups.
 async fn grants(client: &Client, report: &mut Report, name: &str, as_of: AsOfArgs) -> Outcome<()> {
-    let slugs = report.memberships.iter().filter_map(|group| group.get("slug").and_then(Value::as_str));
-    let slugs: Vec<String> = slugs.map(str::to_owned).collect();
-    let subjects = std::iter::once((format!("user:{name}"), Value::Null))
-        .chain(slugs.into_iter().map(|slug| (format!("group:{slug}"), Value::from(slug))));
-    for (subject, through) in subjects {
+    let groups: Vec<_> = report.memberships.iter().map(|group| Some(group.slug.clone())).collect();
+    for through in std::iter::once(None).chain(groups) {
         let mut query = as_of.query();
-        query.push(("subject", subject));
-        for mut grant in report.rows(client, Section::Grants, "grants", "/grants", &query).await? {
-            if let Some(members) = grant.as_object_mut() {
-                members.insert("through".to_owned(), through.clone());
-            }
-            report.grants.push(grant);
+        query.push((
+            "subject",
+            through.as_ref().map_or_else(|| format!("user:{name}"), |slug| format!("group:{slug}")),
+        ));
+        for grant in report.rows(client, Section::Grants, "grants", "/grants", &query).await? {
+            report.grants.push(HeldGrant { grant, through: through.clone() });
         }
     }
     Ok(())
@@ -198,14 +233,12 @@ async fn grants(client: &Client, report: &mut Report, name: &str, as_of: AsOfArg
 
 /// Adds the roles that these grants give, with their permissions.
 async fn roles(client: &Client, report: &mut Report, as_of: AsOfArgs) -> Outcome<()> {
-    let slugs = report.grants.iter().filter_map(|grant| grant.pointer("/role/slug").and_then(Value::as_str));
-    let slugs: BTreeSet<String> = slugs.map(str::to_owned).collect();
-    for slug in slugs {
-        let role = client.get(&route(&["roles", &slug])?, &as_of.query()).await.map(|answer| answer.body);
-        let role = report.optional_part(Section::Roles, "permissions of roles", role)?;
-        if !role.is_null() {
-            report.roles.push(role);
-        }
+    let roles = report.grants.iter().filter_map(|held| held.grant.role.as_ref());
+    for slug in roles.map(|role| role.slug.clone()).collect::<BTreeSet<_>>() {
+        let role =
+            client.get(&route(&["roles", &slug])?, &as_of.query()).await.and_then(|answer| answer.parse());
+        let role: Option<Role> = report.optional_part(Section::Roles, "permissions of roles", role)?;
+        report.roles.extend(role);
     }
     Ok(())
 }
@@ -218,9 +251,12 @@ async fn places(
     user: Option<&str>,
     as_of: AsOfArgs,
 ) -> Outcome<()> {
-    let scopes = report.grants.iter().filter_map(|grant| grant.pointer("/scope/object"));
-    let objects: BTreeSet<String> =
-        scopes.chain(&report.owned).map(|object| table_layouts::OBJECT_REF.name_of(object)).collect();
+    let scopes = report.grants.iter().filter_map(|held| match &held.grant.scope {
+        ScopeRef::Object { object } => Some(object.to_string()),
+        ScopeRef::Global | ScopeRef::Hidden => None,
+    });
+    let owned = report.owned.iter().map(|object| format!("{}:{}", object.object_type, object.external_id));
+    let objects: BTreeSet<String> = scopes.chain(owned).collect();
     if objects.len() > PLACES_MAX {
         report
             .gaps
@@ -231,19 +267,16 @@ async fn places(
     for (done, object) in (0..).zip(objects) {
         let place = object.clone().unwrap_or_else(|| "global".to_owned());
         let request = EffectiveRequest { user: user.map(str::to_owned), object };
-        let answer = client.inspect("/effective", &as_of.query(), &request).await.map(|answer| answer.body);
+        let answer =
+            client.inspect("/effective", &as_of.query(), &request).await.and_then(|answer| answer.parse());
         let answer =
             report.optional_part(Section::Permissions, &format!("permissions on {place}"), answer)?;
         bar.set_position(done);
-        let Some(permissions) = answer.get("permissions").and_then(Value::as_array) else { continue };
-        report.versions.extend(answer.get("policy_version").and_then(Value::as_u64));
-        report.at = answer.get("at").cloned().unwrap_or_default();
-        let is_set = |row: &&Value| {
-            row.get("state").and_then(Value::as_str) != Some("not_set")
-                && row.get("does_not_apply").and_then(Value::as_bool) != Some(true)
-        };
-        let permissions: Vec<Value> = permissions.iter().filter(is_set).cloned().collect();
-        report.places.push(json!({"place": place, "permissions": permissions}));
+        let Some(EffectiveResponse { mut permissions, policy_version, at, .. }) = answer else { continue };
+        report.versions.insert(policy_version.get());
+        report.at = Some(at);
+        permissions.retain(|it| it.state != PermissionState::NotSet && !it.does_not_apply);
+        report.places.push(Place { place, permissions });
     }
     bar.finish();
     if report.places.is_empty() {
@@ -257,19 +290,19 @@ impl Report {
     /// Returns the report as one document.
     fn document(&self) -> Value {
         let mut members = Map::new();
-        members.insert(Section::Account.json_member().to_owned(), self.user.clone());
+        members.insert(Section::Account.json_member().to_owned(), json!(self.user));
         members.insert("policy_version".to_owned(), self.versions.last().copied().into());
-        members.insert("at".to_owned(), self.at.clone());
+        members.insert("at".to_owned(), json!(self.at));
         for (section, rows) in [
-            (Section::Groups, &self.memberships),
-            (Section::Grants, &self.grants),
-            (Section::Eligibilities, &self.eligibilities),
-            (Section::Roles, &self.roles),
-            (Section::Permissions, &self.places),
-            (Section::Owned, &self.owned),
-            (Section::Tokens, &self.tokens),
+            (Section::Groups, rows_of(&self.memberships)),
+            (Section::Grants, rows_of(&self.grants)),
+            (Section::Eligibilities, rows_of(&self.eligibilities)),
+            (Section::Roles, rows_of(&self.roles)),
+            (Section::Permissions, rows_of(&self.places)),
+            (Section::Owned, rows_of(&self.owned)),
+            (Section::Tokens, rows_of(&self.tokens)),
         ] {
-            members.insert(section.json_member().to_owned(), rows.clone().into());
+            members.insert(section.json_member().to_owned(), rows.into());
         }
         members.insert("not_shown".to_owned(), self.gaps.texts().collect());
         members.insert(

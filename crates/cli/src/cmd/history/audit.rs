@@ -3,7 +3,7 @@
 use super::audit_sentences::{COMMAND, rows_of};
 use crate::{
     app::App,
-    client::{Client, PAGE_ROWS, Rows},
+    client::{Client, PAGE_ROWS, Rows, typed},
     cmd::shared::{
         args::LimitArgs,
         heading::{Heading, HeadingArgs},
@@ -16,7 +16,7 @@ use crate::{
     exit::{Exit, Outcome, ResultExt},
     output::{Format, RowWriter},
 };
-use charter_api_types::{AuditCommand, LogInfo};
+use charter_api_types::{AuditCommand, AuditEntry, LogInfo};
 use charter_events::written_time::WrittenTime;
 use charter_store::AsOf;
 use serde_json::Value;
@@ -137,11 +137,17 @@ async fn print_events(
     let mut writer = RowWriter::new(out, &AUDIT);
     // The heading's hash does not cover what was recorded after the head was read.
     let head = log.map_or(u64::MAX, |log| log.head.get());
-    let is_covered = |row: &Value| row.get("offset").and_then(Value::as_u64) <= Some(head);
-    writer.push(found.rows.into_iter().filter(is_covered).collect())?;
+    let covered = |rows: Vec<Value>| -> Outcome<Vec<Value>> {
+        let mut covered = Vec::with_capacity(rows.len());
+        for row in rows {
+            covered.extend((typed::<AuditEntry>(&row)?.offset.get() <= head).then_some(row));
+        }
+        Ok(covered)
+    };
+    writer.push(covered(found.rows)?)?;
     while cursor.is_some() {
         let page = client.page("/audit", query, PAGE_ROWS, cursor).await?;
-        writer.push(page.items.into_iter().filter(is_covered).collect())?;
+        writer.push(covered(page.items)?)?;
         cursor = page.next;
     }
     writer.finish()?;

@@ -1,8 +1,8 @@
 //! The history as a table with one sentence for each command.
 
 use crate::{
-    cmd::shared::{table_layouts::AUDIT, values::counted},
-    output::{TableLayout, as_sent, column, text_of},
+    cmd::shared::{row_words::EntryWords, values::counted},
+    output::{OWN_ROWS, TableLayout, column, text_of},
 };
 use charter_api_types::{AuditAction, AuditCommand, AuditEntry, AuditResource, UserRef};
 use serde::Deserialize;
@@ -14,6 +14,7 @@ const EVENTS_SHOWN_MAX: usize = 10;
 const GIVEN_SHOWN_MAX: usize = 5;
 
 pub(super) const COMMAND: TableLayout = TableLayout {
+    of: OWN_ROWS,
     columns: &[
         column("OFFSET", "/offset"),
         column("RECORDED", "/recorded_at").exact(),
@@ -22,7 +23,7 @@ pub(super) const COMMAND: TableLayout = TableLayout {
         column("REASON", "/reason"),
     ],
     name: "/offset",
-    view: as_sent,
+    view: None,
 };
 
 /// Returns the row of a command. Its matching events follow if the sentence does not say what they changed.
@@ -106,16 +107,14 @@ struct Words<'a> {
 
 impl<'a> Words<'a> {
     fn of(entry: &'a AuditEntry) -> Self {
-        let sent = json!(entry);
-        let row = (AUDIT.view)(&sent);
-        let cell = |name: &str| row.get(name).and_then(Value::as_str).map(str::to_owned);
+        let EntryWords { who, on, change } = EntryWords::of(entry);
         let user = entry.user.as_ref().map(ToString::to_string);
         Self {
             entry,
-            who: cell("who").unwrap_or_default(),
+            who,
             subject: user.or_else(|| name("group:", entry.group.as_ref())).unwrap_or_default(),
-            about: cell("on"),
-            change: cell("change"),
+            about: on,
+            change,
         }
     }
 

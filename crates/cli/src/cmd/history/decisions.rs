@@ -4,31 +4,32 @@ mod ocsf;
 
 use crate::{
     app::App,
-    client::Client,
+    client::{Client, typed},
     cmd::shared::{
         args::LimitArgs,
         decision_log_text::what_is_missing,
         heading::{Heading, HeadingArgs, other_holders},
         names::{parse_permission, user_name},
         object_names,
-        table_layouts::{GRANT, scope_name},
+        row_words::scope_name,
+        table_layouts::GRANT,
         times::{parse_first_version, parse_last_version},
         values::counted,
     },
     example::example,
     exit::{Exit, Failure, Outcome},
-    output::{Format, TableLayout, column},
+    output::{Format, TableLayout, column, rows_of, with_members, word_of},
 };
-use charter_api_types::{RecordedDecisionList, RecordedExplanation};
+use charter_api_types::{RecordedDecision, RecordedDecisionList, RecordedExplanation};
 use charter_events::{GrantId, PermissionKey, Timestamp};
 use charter_store::AsOf;
 use serde_json::{Value, json};
-use std::borrow::Cow;
 use uuid::Uuid;
 
 const ROWS_PER_REQUEST: usize = 500;
 
 const DECISION: TableLayout = TableLayout {
+    of: "RecordedDecision",
     columns: &[
         column("DECISION", "/id"),
         column("LAST", "/last_at"),
@@ -40,7 +41,7 @@ const DECISION: TableLayout = TableLayout {
         column("CALLER", "/caller/username /caller/id"),
     ],
     name: "/id",
-    view: in_words,
+    view: Some(in_words),
 };
 
 #[derive(Debug, clap::Args)]
@@ -231,32 +232,30 @@ async fn read_pages(
     }
 }
 
-fn place_of(row: &Value) -> Option<String> {
-    let deleted = || Some(format!("{} (deleted)", row.get("object_id")?.as_str()?));
-    let place = row.get("scope").map(scope_name).or_else(deleted)?;
-    Some(match row.get("unregistered_object").and_then(Value::as_str) {
+fn place_of(decision: &RecordedDecision) -> Option<String> {
+    let deleted = || decision.object_id.map(|id| format!("{id} (deleted)"));
+    let place = decision.scope.as_ref().map(scope_name).or_else(deleted)?;
+    Some(match &decision.unregistered_object {
         Some(object) => format!("{object} in {place}"),
         None => place,
     })
 }
 
-fn in_words(row: &Value) -> Cow<'_, Value> {
-    let verdict = row.get("allowed").map(|allowed| json!(if allowed == true { "allow" } else { "deny" }));
-    let mut members = row.as_object().cloned().unwrap_or_default();
-    members.insert("on".to_owned(), json!(place_of(row)));
-    members.insert("answer".to_owned(), json!(verdict.as_ref().or(row.get("kind"))));
-    Cow::Owned(members.into())
+fn in_words(row: &Value) -> Outcome<Value> {
+    let decision: RecordedDecision = typed(row)?;
+    let verdict = decision.allowed.map(|allowed| if allowed { "allow" } else { "deny" }.to_owned());
+    let answer = verdict.unwrap_or_else(|| word_of(decision.kind));
+    Ok(with_members(row, [("on", place_of(&decision).into()), ("answer", answer.into())]))
 }
 
 async fn explain(app: &App, client: &Client, id: Uuid) -> Outcome<()> {
     let response = client.get(&format!("/decisions/{id}"), &[]).await?;
     let explained: RecordedExplanation = response.parse()?;
     app.out.value(&response.body, || explanation_text(app, &explained))?;
-    let grants = response.body.pointer("/explanation/grants").or(response.body.get("grants"));
-    let grants = grants.and_then(Value::as_array).filter(|grants| !grants.is_empty());
-    if let Some(grants) = grants.filter(|_| app.out.format() == Format::Table) {
+    let grants = explained.explanation.map_or(explained.grants, |explanation| explanation.grants);
+    if !grants.is_empty() && app.out.format() == Format::Table {
         app.out.line("")?;
-        app.out.rows(&GRANT, grants)?;
+        app.out.rows(&GRANT, &rows_of(&grants))?;
     }
     Ok(())
 }
@@ -265,7 +264,7 @@ fn explanation_text(app: &App, explained: &RecordedExplanation) -> String {
     let recorded = &explained.recorded;
     let caller = recorded.caller.as_ref().map_or_else(|| "An erased user".to_owned(), ToString::to_string);
     let user = recorded.user.to_string();
-    let question = match (&recorded.permission, place_of(&json!(recorded))) {
+    let question = match (&recorded.permission, place_of(recorded)) {
         (Some(key), Some(place)) => format!("whether {user} has {key} on {place}"),
         (Some(key), None) => format!("where {user} has {key}"),
         (None, place) => format!("for all permissions of {user} on {}", place.unwrap_or_default()),

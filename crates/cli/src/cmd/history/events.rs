@@ -2,7 +2,7 @@
 
 use crate::{
     app::App,
-    client::Client,
+    client::{Client, typed},
     cmd::shared::{args::LimitArgs, table_layouts::EVENT},
     exit::{Exit, Failure, Outcome, ResultExt},
     output::{Format, RowWriter},
@@ -88,7 +88,7 @@ async fn tail(app: &App, client: &Client, after: Option<u64>) -> Outcome {
         }
         for Received { event, line } in &page {
             match app.out.format() {
-                Format::Table => app.out.endless_line(&EVENT.cells(event).join("  "))?,
+                Format::Table => app.out.endless_line(&EVENT.cells(event)?.join("  "))?,
                 Format::Name => app.out.endless_line(&EVENT.name_of(event))?,
                 Format::Csv => return Err(crate::output::not_a_list()),
                 _ => app.out.endless_line(line)?,
@@ -118,9 +118,10 @@ async fn page(client: &Client, after: u64, count: usize) -> Outcome<Vec<Received
 }
 
 fn offset_of(received: &Received) -> Outcome<u64> {
-    received
-        .event
-        .get("offset")
-        .and_then(Value::as_u64)
-        .ok_or_else(|| Failure::error("an event has no offset"))
+    /// The payload stays unread, so that the event of a later release is listed too.
+    #[derive(serde::Deserialize)]
+    struct Envelope {
+        offset: u64,
+    }
+    Ok(typed::<Envelope>(&received.event)?.offset)
 }

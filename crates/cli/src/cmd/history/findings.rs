@@ -2,28 +2,28 @@
 
 use crate::{
     app::App,
-    client::{ApiResponse, Client},
+    client::{ApiResponse, Client, typed},
     cmd::shared::{
         args::{ConfirmArgs, LimitArgs},
         decision_log_text::what_is_missing,
         heading::{Heading, HeadingArgs},
         previews::{preview_text, show_preview},
-        table_layouts::grant_in_words,
+        row_words::{content_name, scope_name},
         values::counted,
     },
     example::example,
     exit::{Exit, Failure, Outcome, ResultExt},
-    output::{TableLayout, column},
+    output::{TableLayout, column, with_members},
 };
-use charter_api_types::{FindingKind, FindingList, FixStep, PreviewResponse};
+use charter_api_types::{Finding, FindingKind, FindingList, FixStep, LeaverFinding, PreviewResponse};
 use charter_events::Pattern;
 use reqwest::Method;
 use serde_json::{Value, json};
-use std::borrow::Cow;
 
 const ROWS_PER_REQUEST: usize = 500;
 
 const FINDING: TableLayout = TableLayout {
+    of: "Finding",
     columns: &[
         column("FINDING", "/id"),
         column("TO", "/to"),
@@ -33,10 +33,11 @@ const FINDING: TableLayout = TableLayout {
         column("DAYS USED", "/days_used").if_set(),
     ],
     name: "/id",
-    view: in_words,
+    view: Some(in_words),
 };
 
 const LEAVER_FINDING: TableLayout = TableLayout {
+    of: "LeaverFinding",
     columns: &[
         column("FINDING", "/kind"),
         column("ABOUT", "/user/username /user/id /group/slug"),
@@ -46,7 +47,7 @@ const LEAVER_FINDING: TableLayout = TableLayout {
         column("REFUSAL", "/refusal/detail").if_set(),
     ],
     name: "/user/username /user/id /group/slug",
-    view: with_account_names,
+    view: Some(with_account_names),
 };
 
 #[derive(Debug, clap::Args)]
@@ -161,12 +162,10 @@ async fn list_leavers(app: &App, client: &Client, args: HeadingArgs) -> Outcome 
     Ok(Exit::Done)
 }
 
-fn with_account_names(row: &Value) -> Cow<'_, Value> {
-    let mut row = row.clone();
-    for account in row.get_mut("accounts").and_then(Value::as_array_mut).into_iter().flatten() {
-        *account = account.get("username").or(account.get("id")).cloned().unwrap_or_default();
-    }
-    Cow::Owned(row)
+fn with_account_names(row: &Value) -> Outcome<Value> {
+    let LeaverFinding { accounts, .. } = typed(row)?;
+    let names = (!accounts.is_empty()).then(|| accounts.iter().map(ToString::to_string).collect());
+    Ok(with_members(row, names.map(|names| ("accounts", names))))
 }
 
 fn what_is_not_listed(page: &FindingList) -> Vec<String> {
@@ -212,17 +211,18 @@ fn what_is_not_listed(page: &FindingList) -> Vec<String> {
     lines
 }
 
-fn in_words(row: &Value) -> Cow<'_, Value> {
-    let given = row.get("grant").or(row.get("eligibility")).map(grant_in_words).unwrap_or_default();
-    let role = row.pointer("/role/slug").or(row.pointer("/eligibility/role")).and_then(Value::as_str);
-    let role = role.map(|slug| json!(format!("role {slug}")));
-    Cow::Owned(json!({
-        "id": row.get("id"),
-        "to": given.get("to").or(row.pointer("/user/username")),
-        "what": role.as_ref().or(given.get("what")),
-        "on": row.pointer("/eligibility/scope").or(given.get("on")),
-        "unused": row.get("role").and(row.get("permissions")),
-        "days_used": row.get("days_used"),
+fn in_words(row: &Value) -> Outcome<Value> {
+    let Finding { id, grant, role, permissions, eligibility, user, days_used, .. } = typed(row)?;
+    let subject = grant.as_ref().map(|it| &it.subject).or(eligibility.as_ref().map(|it| &it.subject));
+    let role_name = role.as_ref().map(|it| &it.slug).or(eligibility.as_ref().map(|it| &it.role));
+    let granted = grant.as_ref().and_then(|it| content_name(it.role.as_ref(), it.permissions.as_deref()));
+    Ok(json!({
+        "id": id,
+        "to": subject.map(ToString::to_string).or(user.and_then(|user| user.username)),
+        "what": role_name.map(|slug| format!("role {slug}")).or(granted),
+        "on": eligibility.map(|it| it.scope).or(grant.map(|it| scope_name(&it.scope))),
+        "unused": (role.is_some() && !permissions.is_empty()).then_some(permissions),
+        "days_used": days_used,
     }))
 }
 

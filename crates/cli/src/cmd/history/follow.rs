@@ -7,6 +7,7 @@ use crate::{
     exit::{Exit, Failure, Outcome, ResultExt, error_chain},
     output::Format,
 };
+use charter_api_types::{CurrentUser, User};
 use charter_bus_nats::{InvalidNatsUrl, NatsConfig};
 use charter_events::{
     EventJson, ObjectId, ObjectReference, Offset, PermissionKey, Scope, StoredEvent, UserId,
@@ -116,14 +117,10 @@ async fn parse_check(client: &Client, arguments: &[String]) -> Outcome<WatchedDe
 }
 
 async fn id_of(client: &Client, user: &str) -> Outcome<UserId> {
-    let path = match user {
-        "me" => "/user/me".to_owned(),
-        user => route(&["users", without_user_prefix(user)])?,
-    };
-    let answer = client.get(&path, &[]).await?;
-    let id = answer.body.pointer("/user/id").or_else(|| answer.body.get("id")).and_then(Value::as_str);
-    id.and_then(|id| id.parse().ok())
-        .ok_or_else(|| Failure::error("the server's response has no id of the user"))
+    Ok(match user {
+        "me" => client.get("/user/me", &[]).await?.parse::<CurrentUser>()?.user.id,
+        user => client.get(&route(&["users", without_user_prefix(user)])?, &[]).await?.parse::<User>()?.id,
+    })
 }
 
 fn parse_object(text: &str) -> Outcome<(String, String)> {
@@ -191,7 +188,7 @@ fn print_event(app: &App, event: &StoredEvent) -> Outcome<()> {
         Format::Table | Format::Name => {
             let row: Value = serde_json::from_str(&json).context("read an event")?;
             let table = app.out.format() == Format::Table;
-            app.out.endless_line(&if table { EVENT.cells(&row).join("  ") } else { EVENT.name_of(&row) })
+            app.out.endless_line(&if table { EVENT.cells(&row)?.join("  ") } else { EVENT.name_of(&row) })
         }
         _ => app.out.endless_line(&json),
     }

@@ -14,7 +14,7 @@ use crate::{
     },
     example::example,
     exit::{Exit, Outcome, ResultExt},
-    output::{TableLayout, as_sent, column},
+    output::{TableLayout, column},
 };
 use charter_api_types as dto;
 use charter_events::Timestamp;
@@ -24,6 +24,7 @@ use serde_json::Value;
 const ROWS_PER_REQUEST: usize = 500;
 
 const SIGN_IN: TableLayout = TableLayout {
+    of: "SignInEntry",
     columns: &[
         column("WHEN", "/at"),
         column("USER", "/user/username /user/id"),
@@ -33,7 +34,7 @@ const SIGN_IN: TableLayout = TableLayout {
         column("FROM", "/address"),
     ],
     name: "/id",
-    view: as_sent,
+    view: None,
 };
 
 #[derive(Debug, clap::Subcommand)]

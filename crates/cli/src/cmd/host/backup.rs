@@ -6,10 +6,11 @@ mod take_back;
 
 use crate::{
     app::App,
-    client::Client,
+    client::{ApiResponse, Client},
     exit::{Exit, Failure, Outcome, ResultExt, error_chain},
     output::Format,
 };
+use charter_api_types::Operation;
 use charter_control::{BackupFailed, BackupResult, BackupWatch, Config, ControlPlane, RequestMeta};
 use charter_events::Via;
 use charter_replay_tools::{
@@ -23,6 +24,7 @@ use charter_server::{
     wrapping::WrappingArgs,
 };
 use charter_store::{WrappingKeys, restored::is_copy};
+use reqwest::Method;
 use serde_json::{Value, json};
 use std::{
     fs::File,
@@ -98,44 +100,41 @@ pub(crate) async fn run(app: &App, args: Args) -> Outcome {
 
 async fn take_at_server(app: &App, no_wait: bool) -> Outcome {
     let client = app.client()?;
-    let started = client.post("/backups", &json!({})).await?.body;
+    let started = client.send(Method::POST, "/backups").await?;
     if no_wait {
-        app.out.value(&started, || format!("The backup is operation {}.", text(&started, "id")))?;
+        let Operation { id, .. } = started.parse()?;
+        app.out.value(&started.body, || format!("The backup is operation {id}."))?;
         return Ok(Exit::Done);
     }
     let ended = wait_until_ended(app, &client, started).await?;
-    match text(&ended, "state") {
+    let Operation { state, detail, result, .. } = ended.parse()?;
+    match state.as_str() {
         "done" => {
-            print_backup(app, &ended, ended.pointer("/result/file"))?;
+            print_backup(app, &ended.body, detail, result.map(|result| result.file))?;
             Ok(Exit::Done)
         }
         "cancelled" => Err(Failure::error("the backup was cancelled")),
-        _ => Err(Failure::error(format!("no backup was taken: {}", text(&ended, "detail")))),
+        _ => Err(Failure::error(format!("no backup was taken: {detail}"))),
     }
 }
 
 /// Polls an operation until it has ended, and shows its progress.
-async fn wait_until_ended(app: &App, client: &Client, mut operation: Value) -> Outcome<Value> {
-    let path = format!("/operations/{}", text(&operation, "id"));
-    let number = |operation: &Value, member| operation.get(member).and_then(Value::as_u64).unwrap_or(0);
+async fn wait_until_ended(app: &App, client: &Client, mut response: ApiResponse) -> Outcome<ApiResponse> {
+    let mut operation: Operation = response.parse()?;
     let mut bar = None;
-    while text(&operation, "state") == "running" {
+    while operation.state == "running" {
         tokio::time::sleep(POLL_EVERY).await;
-        operation = client.get(&path, &[]).await?.body;
-        let total = number(&operation, "total");
-        if total > 0 {
-            bar.get_or_insert_with(|| app.out.progress("backing up", Some(total)))
-                .set_position(number(&operation, "done"));
+        response = client.get(&format!("/operations/{}", operation.id), &[]).await?;
+        operation = response.parse()?;
+        if operation.total > 0 {
+            bar.get_or_insert_with(|| app.out.progress("backing up", Some(operation.total)))
+                .set_position(operation.done);
         }
     }
     if let Some(bar) = bar {
         bar.finish();
     }
-    Ok(operation)
-}
-
-fn text<'a>(value: &'a Value, member: &str) -> &'a str {
-    value.get(member).and_then(Value::as_str).unwrap_or_default()
+    Ok(response)
 }
 
 async fn take_offline(app: &App, args: &Take) -> Outcome {
@@ -162,14 +161,13 @@ async fn take_offline(app: &App, args: &Take) -> Outcome {
     opened.close().await;
     let result = done?;
     let output = json!({"detail": result.to_string(), "result": result});
-    print_backup(app, &output, output.pointer("/result/file"))?;
+    print_backup(app, &output, result.to_string(), Some(result.file.to_string()))?;
     Ok(Exit::Done)
 }
 
 /// Prints a backup that was taken. In the `name` format that is its path.
-fn print_backup(app: &App, result: &Value, file: Option<&Value>) -> Outcome<()> {
-    let file = file.and_then(Value::as_str).filter(|_| app.out.format() == Format::Name);
-    app.out.value(result, || file.unwrap_or_else(|| text(result, "detail")).to_owned())
+fn print_backup(app: &App, result: &Value, detail: String, file: Option<String>) -> Outcome<()> {
+    app.out.value(result, || file.filter(|_| app.out.format() == Format::Name).unwrap_or(detail))
 }
 
 async fn take_backup(app: &App, opened: &OpenStore, backups: BackupPlace) -> Outcome<BackupResult> {

@@ -5,7 +5,7 @@ use crate::{
     app::App,
     cmd::shared::values::counted,
     exit::{Exit, Failure, Outcome},
-    output::{TableLayout, as_sent, column},
+    output::{OWN_ROWS, TableLayout, column},
 };
 use charter_server::{
     Options, ServerError,
@@ -31,9 +31,10 @@ pub(crate) struct Args {
 }
 
 const SHAPE: TableLayout = TableLayout {
+    of: OWN_ROWS,
     columns: &[column("KEY", "/key"), column("VALUE", "/value"), column("FROM", "/from")],
     name: "/key",
-    view: as_sent,
+    view: None,
 };
 
 /// Printed in place of a secret.

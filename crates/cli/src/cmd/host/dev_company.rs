@@ -9,15 +9,16 @@ use crate::{
         set_up::demo_company::{create_application, send_stages},
         shared::times::now,
     },
-    exit::{Outcome, ResultExt},
-    output::text_of,
+    exit::{Failure, Outcome, ResultExt},
 };
-use charter_api_types::{DemoSignIn, Secret, SessionStarted, TokenIssued};
+use charter_api_types::{
+    AuditEntry, DemoSignIn, List, Secret, SessionStarted, TokenIssued, TokenRequest, UndoRequest, UserPatch,
+};
 use charter_demo::{Application, Company, GAME_PANEL, PAST_DAYS, PastStep};
 use charter_input::parse_duration;
 use charter_server::{DemoServer, Options, Reporter, shutdown_signal};
 use reqwest::Method;
-use serde_json::{Value, json};
+use serde_json::Value;
 use std::sync::Arc;
 use uuid::Uuid;
 
@@ -41,13 +42,11 @@ async fn fill_and_serve(app: &App, server: &DemoServer) -> Outcome<()> {
     let password = Secret::new(Uuid::new_v4().simple().to_string());
     let session = first_administrator(server.banner(), ADMINISTRATOR, &password).await?;
     let administrator = Client::new(url.clone(), Some(session), None)?;
-    administrator
-        .patch(
-            &format!("/users/{ADMINISTRATOR}"),
-            &ApiResponse::with_etag(None),
-            &json!({"display_name": "Ada"}),
-        )
-        .await?;
+    let patch = UserPatch {
+        display_name: Some(Some("Ada".parse().context("name the user")?)),
+        ..UserPatch::default()
+    };
+    administrator.patch(&format!("/users/{ADMINISTRATOR}"), &ApiResponse::with_etag(None), &patch).await?;
     let company = Company::new().context("read the company")?;
     let docs = create_application(&administrator, &company.application).await?;
     send_stages(app, &administrator, company.plan(now()).stages).await?;
@@ -67,8 +66,10 @@ async fn fill_and_serve(app: &App, server: &DemoServer) -> Outcome<()> {
 /// The token is no secret, because the demo lets everyone on this machine sign in as any of its people.
 async fn command_line_hint(server: &DemoServer) -> Outcome<String> {
     let administrator = as_person(server, ADMINISTRATOR, None).await?;
-    let token: TokenIssued =
-        administrator.post("/user/me/tokens", &json!({"name": "Command line"})).await?.parse()?;
+    let token: TokenIssued = administrator
+        .post("/user/me/tokens", &TokenRequest::new("Command line".parse().context("name the token")?))
+        .await?
+        .parse()?;
     Ok(format!(
         "To use the command line as Ada, run this in another terminal:\n  \
          export CHARTER_SERVER={} CHARTER_TOKEN={}\n  \
@@ -88,7 +89,10 @@ struct Programs {
 /// Returns a client with a new token of the service that sends the company's checks.
 async fn game_panel(administrator: &Client) -> Outcome<Client> {
     let token: TokenIssued = administrator
-        .post(&format!("/users/{GAME_PANEL}/tokens"), &json!({"name": "Production"}))
+        .post(
+            &format!("/users/{GAME_PANEL}/tokens"),
+            &TokenRequest::new("Production".parse().context("name the token")?),
+        )
         .await?
         .parse()?;
     Client::new(administrator.server().to_owned(), Some(token.secret), None)
@@ -110,7 +114,7 @@ async fn live_through_past(server: &DemoServer, company: &Company, programs: &Pr
             let sent = person.send_or_preview(Method::POST, &path, None, body).await;
             let response =
                 sent.map_err(|failure| failure.hint(format!("the demo sent {path} as {}", step.by)))?;
-            last_id = response.body.get("id").map_or(last_id, text_of);
+            last_id = response.parse::<Option<Created>>()?.and_then(|created| created.id).unwrap_or(last_id);
         }
         server.advance_to(days_ago, None).await?;
         for check in company.checks(days_ago) {
@@ -125,8 +129,12 @@ async fn live_through_past(server: &DemoServer, company: &Company, programs: &Pr
 
 async fn body_of(step: &PastStep, person: &Client, last_id: &str) -> Outcome<Option<Value>> {
     if let Some(reason) = &step.undoes {
-        let found = person.get("/audit", &[("q", reason.clone())]).await?;
-        return Ok(Some(json!({"offset": found.body.pointer("/items/0/offset")})));
+        let found: List<AuditEntry> = person.get("/audit", &[("q", reason.clone())]).await?.parse()?;
+        let entry = found
+            .items
+            .first()
+            .ok_or_else(|| Failure::error(format!("no change has the reason `{reason}`")))?;
+        return serde_json::to_value(UndoRequest { offset: entry.offset }).map(Some).context("write JSON");
     }
     let text = step.body.as_ref().map(|body| body.to_string().replace("{id}", last_id));
     text.map(|text| serde_json::from_str(&text)).transpose().context("read the past of the company")
@@ -138,4 +146,10 @@ async fn as_person(server: &DemoServer, username: &str, reason: Option<String>) 
     let session: SessionStarted =
         Client::new(url.clone(), None, None)?.post("/demo/session", &sign_in).await?.parse()?;
     Client::new(url, session.secret, reason)
+}
+
+/// The response to any step of the company's past. The next step can refer to its id.
+#[derive(serde::Deserialize)]
+struct Created {
+    id: Option<String>,
 }

@@ -4,12 +4,11 @@ use crate::{
     app::App,
     cmd::shared::{args::ConfirmArgs, times::parse_end},
     exit::{Exit, Failure, Outcome, ResultExt},
-    output::{TableLayout, as_sent, column},
+    output::{TableLayout, column},
 };
-use charter_api_types::RotateKeysRequest;
+use charter_api_types::{InstallationKey, List, RotateKeysRequest};
 use charter_events::{KeyPurpose, Timestamp};
 use charter_store::WrappingKeys;
-use serde_json::Value;
 use std::{
     fs::OpenOptions,
     io::Write,
@@ -17,6 +16,7 @@ use std::{
 };
 
 const SHAPE: TableLayout = TableLayout {
+    of: "InstallationKey",
     columns: &[
         column("KEY", "/key"),
         column("GENERATION", "/generation"),
@@ -26,7 +26,7 @@ const SHAPE: TableLayout = TableLayout {
         column("WRAPPED", "/wrapped"),
     ],
     name: "/key",
-    view: as_sent,
+    view: None,
 };
 
 #[derive(Debug, clap::Subcommand)]
@@ -70,7 +70,7 @@ fn parse_purpose(text: &str) -> Result<KeyPurpose, String> {
 pub(crate) async fn run(app: &App, verb: Verb) -> Outcome {
     match verb {
         Verb::Ls => {
-            app.out.rows(&SHAPE, &items(&app.client()?.get("/keys", &[]).await?.body))?;
+            app.out.rows(&SHAPE, &app.client()?.list_unpaged("/keys").await?)?;
             app.out
                 .note("Fixed keys can't be replaced or wrapped. They protect the names of users in the log.");
         }
@@ -87,10 +87,11 @@ async fn rotate(app: &App, args: Rotate) -> Outcome<()> {
         app.confirm(args.confirm.yes, "revoke all nodes", "revoke")?;
     }
     let request = RotateKeysRequest { keys, overlap_until: args.until, no_overlap: args.no_overlap };
-    let rows = items(&app.client()?.post("/keys/rotate", &request).await?.body);
-    app.out.rows(&SHAPE, &rows)?;
+    let response = app.client()?.post("/keys/rotate", &request).await?;
+    app.out.rows(&SHAPE, &response.items()?)?;
     // The newest generation comes first.
-    let verifier_key = rows.iter().find_map(|row| row.get("verifier_key")?.as_str());
+    let verifier_key =
+        response.parse::<List<InstallationKey>>()?.items.into_iter().find_map(|key| key.verifier_key);
     if let Some(key) = verifier_key.filter(|_| request.keys.contains(&KeyPurpose::LogSigning)) {
         app.out.note(&format!("Give this key to all who verify checkpoints: {key}"));
     }
@@ -124,8 +125,4 @@ fn create_wrapping_key(app: &App, path: &Path) -> Outcome<()> {
         path.display()
     ));
     Ok(())
-}
-
-fn items(body: &Value) -> Vec<Value> {
-    body.get("items").and_then(Value::as_array).cloned().unwrap_or_default()
 }

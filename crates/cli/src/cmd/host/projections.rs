@@ -2,18 +2,18 @@
 
 use crate::{
     app::App,
-    client::{Client, route},
+    client::{Client, route, typed},
     cmd::shared::args::ConfirmArgs,
     example::example,
     exit::{Exit, Failure, Outcome},
-    output::{Progress, TableLayout, column},
+    output::{Progress, TableLayout, column, with_members},
 };
 use charter_api_types::{Operation, Projection, RebuildRequest, SkipRequest};
 use charter_events::suggested_command;
 use indicatif::HumanDuration;
 use reqwest::Method;
-use serde_json::{Value, json};
-use std::{borrow::Cow, time::Duration};
+use serde_json::Value;
+use std::time::Duration;
 
 /// How often the progress of an operation is read.
 const POLL_EVERY: Duration = Duration::from_millis(250);
@@ -21,6 +21,7 @@ const POLL_EVERY: Duration = Duration::from_millis(250);
 const UNANSWERED_MAX: u32 = 120;
 
 const PROJECTION: TableLayout = TableLayout {
+    of: "Projection",
     columns: &[
         column("PROJECTION", "/name"),
         column("STATUS", "/status"),
@@ -33,10 +34,11 @@ const PROJECTION: TableLayout = TableLayout {
         column("OPERATION", "/operation"),
     ],
     name: "/name",
-    view: with_generations,
+    view: Some(with_generations),
 };
 
 const OPERATION: TableLayout = TableLayout {
+    of: "Operation",
     columns: &[
         column("OPERATION", "/id"),
         column("KIND", "/kind"),
@@ -47,47 +49,30 @@ const OPERATION: TableLayout = TableLayout {
         column("DETAIL", "/detail"),
     ],
     name: "/id",
-    view: with_time_left,
+    view: Some(with_time_left),
 };
 
 /// Adds the server's estimate to the step of an operation.
-fn with_time_left(row: &Value) -> Cow<'_, Value> {
-    let Some(seconds) = row.get("seconds_left").and_then(Value::as_u64) else { return Cow::Borrowed(row) };
-    let mut shown = row.clone();
-    if let Some(Value::String(detail)) = shown.get_mut("detail") {
-        *detail = format!("{detail}, about {} left", HumanDuration(Duration::from_secs(seconds)));
-    }
-    Cow::Owned(shown)
+fn with_time_left(row: &Value) -> Outcome<Value> {
+    let Operation { detail, seconds_left, .. } = typed(row)?;
+    let with_time = |seconds| format!("{detail}, about {} left", HumanDuration(Duration::from_secs(seconds)));
+    Ok(with_members(row, seconds_left.map(|seconds| ("detail", with_time(seconds).into()))))
 }
 
 /// Summarizes the generations for a table: the active one, those that are kept, the progress of new ones, and why one
 /// stopped.
-fn with_generations(row: &Value) -> Cow<'_, Value> {
-    let generations = row.get("generations").and_then(Value::as_array);
-    let all: Vec<&Value> = generations.into_iter().flatten().collect();
-    let is_read = |one: &&&Value| one.get("active") == Some(&Value::Bool(true));
-    let number = |one: &&Value| one.get("number").cloned().unwrap_or_default();
-    let read = all.iter().find(is_read).map(number);
-    let is_new = |one: &&&Value| one.get("new") == Some(&Value::Bool(true));
-    let kept: Vec<Value> = all.iter().filter(|one| !is_read(one) && !is_new(one)).map(number).collect();
-    let new: Vec<String> = all
+fn with_generations(row: &Value) -> Outcome<Value> {
+    let Projection { generations, .. } = typed(row)?;
+    let read = generations.iter().find(|it| it.active).map(|it| it.number);
+    let kept = generations.iter().filter(|it| !it.active && !it.is_new).map(|it| it.number).collect();
+    let new = generations
         .iter()
-        .filter(is_new)
-        .map(|one| format!("{} at {}", number(one), one.get("offset").cloned().unwrap_or_default()))
+        .filter(|it| it.is_new)
+        .map(|it| format!("{} at {}", it.number, it.offset))
         .collect();
-    let stopped = all.iter().find_map(|one| {
-        let fault = one.get("error")?;
-        let why = fault.get("why").and_then(Value::as_str).unwrap_or_default();
-        Some(format!("{}: {why}", fault.get("offset")?))
-    });
-    let mut shown = row.clone();
-    if let Some(members) = shown.as_object_mut() {
-        members.insert("read".to_owned(), json!(read));
-        members.insert("kept".to_owned(), json!(kept));
-        members.insert("new".to_owned(), json!(new));
-        members.insert("stopped".to_owned(), json!(stopped));
-    }
-    Cow::Owned(shown)
+    let fault = generations.iter().find_map(|it| it.error.as_ref());
+    let stopped = fault.map(|fault| format!("{}: {}", fault.offset, fault.why));
+    Ok(with_members(row, [("read", read.into()), ("kept", kept), ("new", new), ("stopped", stopped.into())]))
 }
 
 #[derive(Debug, Clone, Copy, clap::Args)]
@@ -314,22 +299,34 @@ async fn poll_operation(client: &Client, at: &str, unanswered: &mut u32) -> Outc
 #[cfg(test)]
 mod tests {
     use super::*;
+    use serde_json::json;
+
+    const TIME: &str = "2026-03-01T12:00:00Z";
 
     #[test]
     fn operation_shows_its_time_left() {
-        let row = json!({"detail": "filling its tables", "seconds_left": 600});
-        assert_eq!(OPERATION.cells(&row).last().unwrap(), "filling its tables, about 10 minutes left");
+        let row = json!({
+            "id": uuid::Uuid::nil(), "kind": "rebuild", "target": "directory", "state": "running", "done": 1, "total": 9,
+            "detail": "filling its tables", "seconds_left": 600, "started_at": TIME, "updated_at": TIME,
+        });
+        assert_eq!(
+            OPERATION.cells(&row).unwrap().last().unwrap(),
+            "filling its tables, about 10 minutes left"
+        );
     }
 
     #[test]
     fn projection_table_summarizes_generations() {
-        let row = json!({"name": "directory", "status": "stopped", "behind": 3, "version": 1, "generations": [
-            {"number": 1, "active": false},
-            {"number": 2, "active": true, "error": {"offset": 7, "why": "no such row"}},
-            {"number": 3, "active": false, "new": true, "offset": 1200},
-        ]});
+        let mut generations = [1, 2, 3].map(|number| {
+            json!({"number": number, "version": 1, "active": number == 2, "new": number == 3, "offset": 1200,
+                   "created_at": TIME})
+        });
+        generations[1]["error"] = json!({"offset": 7, "why": "no such row"});
+        let row = json!({
+            "name": "directory", "about": "", "status": "stopped", "behind": 3, "version": 1, "generations": generations,
+        });
         assert_eq!(
-            PROJECTION.cells(&row),
+            PROJECTION.cells(&row).unwrap(),
             ["directory", "stopped", "3", "1", "2", "1", "3 at 1200", "7: no such row", "-"]
         );
     }

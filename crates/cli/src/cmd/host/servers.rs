@@ -3,11 +3,11 @@
 use crate::{
     app::App,
     exit::{Exit, Outcome},
-    output::{TableLayout, as_sent, column},
+    output::{TableLayout, column},
 };
-use serde_json::Value;
 
 const SHAPE: TableLayout = TableLayout {
+    of: "Server",
     columns: &[
         column("SERVER", "/id"),
         column("BUILD", "/build"),
@@ -16,12 +16,10 @@ const SHAPE: TableLayout = TableLayout {
         column("LEASE UNTIL", "/expires_at"),
     ],
     name: "/id",
-    view: as_sent,
+    view: None,
 };
 
 pub(crate) async fn run(app: &App) -> Outcome {
-    let answer = app.client()?.get("/servers", &[]).await?;
-    let rows = answer.body.get("items").and_then(Value::as_array).cloned().unwrap_or_default();
-    app.out.rows(&SHAPE, &rows)?;
+    app.out.rows(&SHAPE, &app.client()?.list_unpaged("/servers").await?)?;
     Ok(Exit::Done)
 }

@@ -2,20 +2,19 @@
 
 use crate::{
     app::App,
-    client::{Client, route},
+    client::{Client, route, typed},
     cmd::shared::{args::ConfirmArgs, times::parse_end},
     example::example,
     exit::{Exit, Outcome},
-    output::{TableLayout, column},
+    output::{TableLayout, column, with_members},
 };
 use charter_api_types::{Agent, AgentEnrollment, AgentStatus, BootstrapTokenIssued};
 use charter_events::{JobId, Slug, Timestamp};
 use reqwest::Method;
-use serde::Deserialize;
-use serde_json::{Value, json};
-use std::borrow::Cow;
+use serde_json::Value;
 
 const AGENT: TableLayout = TableLayout {
+    of: "Agent",
     columns: &[
         column("NODE", "/name"),
         column("STATUS", "/status"),
@@ -26,22 +25,20 @@ const AGENT: TableLayout = TableLayout {
         column("ALARM", "/alarm").if_set(),
     ],
     name: "/name",
-    view: in_words,
+    view: Some(in_words),
 };
 
-fn in_words(row: &Value) -> Cow<'_, Value> {
-    let (Ok(agent), Value::Object(mut members)) = (Agent::deserialize(row), row.clone()) else {
-        return Cow::Borrowed(row);
-    };
-    members.insert("runtimes".into(), agent.runtimes.into_iter().map(|runtime| runtime.name).collect());
+fn in_words(row: &Value) -> Outcome<Value> {
+    let agent: Agent = typed(row)?;
     let certificates =
         agent.certificates.iter().map(|it| format!("{} until {}", it.fingerprint, it.expires_at));
-    members.insert("certificates".into(), certificates.collect());
-    members.insert("alarm".into(), json!(agent.alarm.then_some("its key may have been copied")));
-    if agent.status == AgentStatus::Connected {
-        members.insert("last_seen".into(), "now".into());
-    }
-    Cow::Owned(members.into())
+    let members = [
+        ("runtimes", agent.runtimes.into_iter().map(|runtime| runtime.name).collect()),
+        ("certificates", certificates.collect()),
+        ("alarm", agent.alarm.then_some("its key may have been copied").into()),
+    ];
+    let last_seen = (agent.status == AgentStatus::Connected).then(|| ("last_seen", "now".into()));
+    Ok(with_members(row, members.into_iter().chain(last_seen)))
 }
 
 #[derive(Debug, clap::Subcommand)]

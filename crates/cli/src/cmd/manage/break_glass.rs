@@ -5,7 +5,7 @@ use crate::{
     client::Client,
     cmd::history::{audit::unknown_changes, audit_sentences::sentence_of, decisions},
     exit::{Outcome, ResultExt},
-    output::{Format, TableLayout, as_sent, column},
+    output::{Format, OWN_ROWS, TableLayout, column},
 };
 use charter_api_types::{AuditEntry, Escalation};
 use serde_json::json;
@@ -13,9 +13,10 @@ use serde_json::json;
 const ROWS_MAX: usize = 500;
 
 const CHANGE: TableLayout = TableLayout {
+    of: OWN_ROWS,
     columns: &[column("RECORDED", "/recorded_at"), column("WHAT", "/what"), column("REASON", "/reason")],
     name: "/what",
-    view: as_sent,
+    view: None,
 };
 
 /// Prints nothing for another kind of escalation, and for a caller who may not review the use.

@@ -14,10 +14,9 @@ use crate::{
     example::example,
     exit::{Exit, Failure, Outcome},
 };
-use charter_api_types::{CeilingTerms, PreviewResponse};
+use charter_api_types::{Ceiling, CeilingTerms, PreviewResponse};
 use charter_events::{PermissionKey, Slug};
 use reqwest::Method;
-use serde_json::{Value, json};
 
 #[derive(Debug, clap::Subcommand)]
 pub(crate) enum Verb {
@@ -97,8 +96,7 @@ async fn set(app: &App, client: &Client, args: SetArgs) -> Outcome<()> {
         excepts: only.iter().flatten().chain(&except).map(slug_of).collect(),
     };
     if target.needs_confirmation(client) {
-        let preview = client.preview(Method::POST, "/ceilings", None, Some(&json!(terms))).await?;
-        target.confirm(app, "set", &preview.parse()?)?;
+        target.confirm(app, "set", &client.preview_post("/ceilings", &terms).await?)?;
     }
     let response = client.post("/ceilings", &terms).await?;
     app.report_change("Ceiling", "set", &CEILING, &response.body)
@@ -106,13 +104,13 @@ async fn set(app: &App, client: &Client, args: SetArgs) -> Outcome<()> {
 
 async fn remove(app: &App, client: &Client, target: &Target) -> Outcome<()> {
     let Target { slug, on, .. } = target;
-    let on_scope = client.list("/ceilings", &[("scope", resolve(client, on).await?)], usize::MAX).await?.rows;
-    let found = on_scope.iter().find(|row| row.get("slug").and_then(Value::as_str) == Some(slug.as_str()));
-    let id = found.and_then(|row| row.get("id")?.as_str()).ok_or_else(|| {
+    let on_scope = client.list("/ceilings", &[("scope", resolve(client, on).await?)], usize::MAX).await?;
+    let found = on_scope.parse::<Ceiling>()?.into_iter().find(|ceiling| ceiling.slug == slug.as_str());
+    let Ceiling { id, .. } = found.ok_or_else(|| {
         Failure::error(format!("there is no ceiling `{slug}` on {on}, or you can't see it"))
             .hint("`charter ceiling ls` lists the ceilings")
     })?;
-    let path = route(&["ceilings", id])?;
+    let path = route(&["ceilings", &id.to_string()])?;
     if target.needs_confirmation(client) {
         target.confirm(app, "remove", &client.preview(Method::DELETE, &path, None, None).await?.parse()?)?;
     }

@@ -10,10 +10,9 @@ use crate::{
         times::parse_start,
     },
     exit::{Failure, Outcome},
-    output::text_of,
     prompts::is_at_terminal,
 };
-use charter_api_types::{Belongings, ScheduleDeletionRequest};
+use charter_api_types::{Belongings, ScheduleDeletionRequest, User, UserStatus};
 use charter_events::{Timestamp, suggested_command};
 
 #[derive(Debug, clap::Args)]
@@ -51,11 +50,11 @@ pub(super) async fn delete(app: &App, client: &Client, args: Rm) -> Outcome<()> 
         }
         response => response?,
     };
-    if response.body.get("status").is_some_and(|status| status == "erased") {
+    let deleted: User = response.parse()?;
+    if deleted.status == UserStatus::Erased {
         return app.report(&format!("The kept names of {user} are erased."), &USER, &response.body);
     }
-    let time = response.body.get("erase_at").filter(|time| !time.is_null()).map(text_of);
-    let when = time.map_or_else(|| "later".to_owned(), |time| format!("after {time}"));
+    let when = deleted.erase_at.map_or_else(|| "later".to_owned(), |time| format!("after {time}"));
     let text = format!(
         "{user} is suspended, and will be deleted {when}. `{command}` cancels this.",
         command = suggested_command!("charter user restore {}", user)

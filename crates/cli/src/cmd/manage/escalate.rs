@@ -2,7 +2,7 @@
 
 use crate::{
     app::App,
-    client::{ApiResponse, Client, route},
+    client::{ApiResponse, Client, route, typed},
     cmd::shared::{
         args::LimitArgs,
         eligibility_layouts::{TARGET, rules_text},
@@ -13,7 +13,7 @@ use crate::{
     },
     example::example,
     exit::{Exit, Failure, Outcome},
-    output::{TableLayout, column, csv_of_report, text_of},
+    output::{TableLayout, column, csv_of_report, text_of, with_members},
 };
 use charter_api_types::{
     Escalation, EscalationApproval, EscalationCreate, EscalationDryRun, EscalationNote, EscalationReason,
@@ -22,13 +22,14 @@ use charter_events::duration_text;
 use charter_server::input::parse_seconds;
 use serde::Deserialize;
 use serde_json::{Value, json};
-use std::{borrow::Cow, time::Duration};
+use std::time::Duration;
 use uuid::Uuid;
 
 const CONFIRMATION_WAIT: Duration = Duration::from_secs(5);
 const CONFIRMATION_POLL_EVERY: Duration = Duration::from_millis(250);
 
 pub(super) const ESCALATION: TableLayout = TableLayout {
+    of: "Escalation",
     columns: &[
         column("ESCALATION", "/id"),
         column("USER", "/user"),
@@ -44,7 +45,7 @@ pub(super) const ESCALATION: TableLayout = TableLayout {
         csv_of_report("requests"),
     ],
     name: "/id",
-    view: in_words,
+    view: Some(in_words),
 };
 
 fn requester(it: &Escalation) -> String {
@@ -61,8 +62,8 @@ fn cluster_text(it: &Escalation) -> Option<String> {
     (!parts.is_empty()).then(|| parts.join(", "))
 }
 
-fn in_words(row: &Value) -> Cow<'_, Value> {
-    let Ok(it) = Escalation::deserialize(row) else { return Cow::Borrowed(row) };
+pub(super) fn in_words(row: &Value) -> Outcome<Value> {
+    let it: Escalation = typed(row)?;
     let note = |note: &EscalationNote| {
         format!(
             "{} at {} {}",
@@ -72,7 +73,7 @@ fn in_words(row: &Value) -> Cow<'_, Value> {
         )
     };
     let notes = |notes: &[EscalationNote]| notes.iter().map(note).collect::<Vec<_>>();
-    let mut words = json!({
+    let words = json!({
         "id": it.id, "direct": it.direct.is_some(), "user": requester(&it), "role": it.role, "scope": it.scope, "length": duration_text(it.seconds),
         "state": it.state, "ends_at": it.ends_at, "ticket": it.ticket, "reason": it.reason, "extends": it.extends,
         "break_glass": it.rules.break_glass.then_some(if it.needs_review { "needs review" } else { "reviewed" }),
@@ -80,10 +81,7 @@ fn in_words(row: &Value) -> Cow<'_, Value> {
         "approved_by": notes(&it.approvals), "denied_by": notes(&it.denials),
         "ended_by": it.early_end.as_ref().map(note), "reviewed_by": it.review.as_ref().map(note),
     });
-    if let (Some(text), Some(members)) = (cluster_text(&it), words.as_object_mut()) {
-        members.insert("cluster".to_owned(), text.into());
-    }
-    Cow::Owned(words)
+    Ok(with_members(&words, cluster_text(&it).map(|text| ("cluster", text.into()))))
 }
 
 #[derive(Debug, clap::Args)]

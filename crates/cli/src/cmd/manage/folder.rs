@@ -3,18 +3,17 @@
 
 use super::object;
 use crate::{
-    app::{App, warnings_of},
+    app::App,
     cmd::shared::{
         args::{AsOfArgs, ConfirmArgs, LimitArgs},
         names::user_name,
         object_names::{container_ref, folder_ref},
     },
     example::example,
-    exit::{Exit, Outcome},
+    exit::{Exit, Outcome, ResultExt},
 };
-use charter_api_types::ObjectRow;
+use charter_api_types::{ChangesRequest, ChangesResponse, ItemOutcome, LeaverItem, ObjectItem, ObjectRow};
 use charter_events::DisplayName;
-use serde_json::json;
 
 #[derive(Debug, clap::Subcommand)]
 pub(crate) enum Verb {
@@ -117,8 +116,10 @@ async fn make_home(app: &App, folder: &str) -> Outcome {
     // The item alone would create a folder whose name is mistyped.
     let at = object::object_route(&client, &container_ref(&client, folder).await?, &[]).await?;
     let found: ObjectRow = client.get(&at, &[]).await?.parse()?;
-    let item = json!({"object": {"type": found.object_type, "external_id": found.id, "home": true}});
-    client.post("/changes", &json!({"changes": [item]})).await?;
+    let mut item =
+        ObjectItem::new(found.object_type.clone(), found.id.to_string().parse().context("name the folder")?);
+    item.home = true;
+    client.post("/changes", &ChangesRequest::new(vec![item.into()])).await?;
     let prefix = if found.container { format!("{}:", found.object_type) } else { String::new() };
     let example = charter_events::suggested_command!(
         "charter group create {}/SLUG",
@@ -130,25 +131,21 @@ async fn make_home(app: &App, folder: &str) -> Outcome {
 
 async fn remove_user(app: &App, folder: &str, user: &str, heir: &str) -> Outcome {
     let client = app.client()?;
-    let leaver = json!({
-        "home": container_ref(&client, folder).await?,
-        "user": user_name(&client, user).await?,
-        "heir": user_name(&client, heir).await?,
-    });
-    let response = client.post("/changes", &json!({"changes": [{"leaver": leaver}]})).await?;
-    let result = response.body.pointer("/results/0").cloned().unwrap_or_default();
-    let is_unchanged = result.get("outcome").is_some_and(|outcome| outcome == "unchanged");
-    let summary = if result.get("unfinished").is_some() {
+    let home = container_ref(&client, folder).await?;
+    let leaver = LeaverItem::new(home, user_name(&client, user).await?, user_name(&client, heir).await?);
+    let response = client.post("/changes", &ChangesRequest::new(vec![leaver.into()])).await?;
+    let ChangesResponse { results, warnings, .. } = response.parse()?;
+    let summary = if results.iter().any(|result| result.unfinished) {
         format!("{user} has no access in {folder}, but the clean-up is unfinished. Run this command again.")
-    } else if result.get("left_behind").is_some() {
+    } else if results.iter().any(|result| result.left_behind.is_some()) {
         format!("{user} is only partly removed from {folder}.")
-    } else if is_unchanged {
+    } else if results.iter().all(|result| result.outcome == ItemOutcome::Unchanged) {
         format!("{user} had no access of their own in {folder}.")
     } else {
         format!("{user} has no access of their own in {folder} any more. Their objects there went to {heir}.")
     };
     app.out.value(&response.body, || summary)?;
-    for warning in warnings_of(&response.body) {
+    for warning in warnings {
         app.out.warn(&format!("warning: {warning}"));
     }
     Ok(Exit::Done)

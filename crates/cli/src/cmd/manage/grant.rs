@@ -1,24 +1,24 @@
 //! `charter grant`: manages what is granted to whom, on which scope and until when.
 
 use crate::{
-    app::{App, warnings_of},
-    client::{Client, route},
+    app::App,
+    client::{Client, route, typed},
     cmd::shared::{
         args::{AsOfArgs, ConfirmArgs, LimitArgs},
         lists::list,
         names::{parse_permission, parse_permission_to_allow, user_name, without_user_prefix},
         object_names::resolve_optional,
         previews::warn_of_gains,
-        table_layouts::{GRANT, grant_in_words},
+        row_words::{content_name, grant_in_words, scope_name},
+        table_layouts::GRANT,
         times::{parse_end, parse_start},
-        values::is_true,
     },
     example::example,
     exit::{Exit, Failure, Outcome},
-    output::{Format, text_of},
+    output::{Format, TableLayout, with_members, word_of},
 };
-use charter_api_types::GrantCreate;
-use charter_events::{Affects, ChildTypes, Effect, PermissionKey, Timestamp};
+use charter_api_types::{Grant, GrantCreate, Role, ScopeRef, User};
+use charter_events::{Actor, Affects, ChildTypes, Effect, PermissionKey, Timestamp};
 use reqwest::Method;
 use serde_json::Value;
 
@@ -172,11 +172,15 @@ pub(crate) async fn run(app: &App, verb: Verb) -> Outcome {
             list(app, &client, "/grants", &query, limit, &GRANT).await?;
         }
         Verb::Show { grant, as_of } => {
-            let mut grant = client.get(&route(&["grants", &grant])?, &as_of.query()).await?.body;
+            let grant = client.get(&route(&["grants", &grant])?, &as_of.query()).await?.body;
             if app.out.format() == Format::Table {
-                name_issuer(&client, &mut grant).await?;
+                let issuer = username_of_issuer(&client, &typed(&grant)?).await?;
+                let words =
+                    with_members(&grant_in_words(&grant)?, issuer.map(|name| ("issued_by", name.into())));
+                app.out.one(&TableLayout { view: None, ..GRANT }, &words)?;
+            } else {
+                app.out.one(&GRANT, &grant)?;
             }
-            app.out.one(&GRANT, &grant)?;
         }
         Verb::Allow { subject, role, permissions, conditions } => {
             return issue(app, &client, &subject, role, permissions, Effect::Allow, conditions).await;
@@ -228,21 +232,23 @@ async fn issue(
 
 /// A deny that leaves the access is saved, but it is no success, so the warnings come first.
 fn report_issued(app: &App, grant: &Value) -> Outcome {
-    if !is_true(grant, "leaves_access") {
-        app.report(&issued_text(grant), &GRANT, grant)?;
+    let issued: Grant = typed(grant)?;
+    if !issued.leaves_access {
+        app.report(&issued_text(&issued), &GRANT, grant)?;
         return Ok(Exit::Done);
     }
     app.out.warn("warning: this deny does not take all of the access away");
-    warnings_of(grant).for_each(|warning| app.out.warn(&format!("warning: {warning}")));
-    app.report_without_warnings(&issued_text(grant), &GRANT, grant)?;
+    issued.warnings.iter().for_each(|warning| app.out.warn(&format!("warning: {warning}")));
+    app.report_without_warnings(&issued_text(&issued), &GRANT, grant)?;
     Ok(Exit::Denied)
 }
 
 /// An application calls its own role `viewer`, but for everyone else that is the name of a built-in role.
 async fn warn_of_other_viewers(app: &App, client: &Client) {
     // A caller who may not list roles can still grant the role.
-    let Ok(roles) = client.list("/roles", &[], 1_000).await else { return };
-    let mut slugs = roles.rows.iter().filter_map(|role| role.get("slug")?.as_str());
+    let listed = client.list("/roles", &[], 1_000).await;
+    let Ok(roles) = listed.and_then(|rows| rows.parse::<Role>()) else { return };
+    let mut slugs = roles.iter().map(|role| &role.slug);
     if let Some(other) = slugs.find(|slug| slug.split_once('.').is_some_and(|(_, name)| name == "viewer")) {
         app.out.warn(&format!(
             "warning: `viewer` is Charter's own role. An application's role is named like `{other}`"
@@ -251,25 +257,21 @@ async fn warn_of_other_viewers(app: &App, client: &Client) {
 }
 
 /// Says what a new grant does, so that a forgotten `--on` is noticed.
-fn issued_text(grant: &Value) -> String {
-    let words = grant_in_words(grant);
-    let text = |member: &str| words.get(member).filter(|value| !value.is_null()).map(text_of);
-    let word = |member: &str| text(member).unwrap_or_default();
-    let verb = if word("effect") == "deny" { "denies" } else { "allows" };
-    let scope = match word("on").as_str() {
-        "global" => "platform-wide".to_owned(),
-        object => format!("on {object}"),
+fn issued_text(grant: &Grant) -> String {
+    let Grant { id, subject, .. } = grant;
+    let verb = if grant.effect == Effect::Deny { "denies" } else { "allows" };
+    let what = content_name(grant.role.as_ref(), grant.permissions.as_deref()).unwrap_or_default();
+    let scope = match &grant.scope {
+        ScopeRef::Global => "platform-wide".to_owned(),
+        scope => format!("on {}", scope_name(scope)),
     };
-    let from = text("not_before").map(|time| format!(", from {time}")).unwrap_or_default();
-    let until = text("expires_at").map(|time| format!(", until {time}")).unwrap_or_default();
-    let display_name = ["/subject/group/name", "/subject/user/display_name"]
-        .iter()
-        .find_map(|at| grant.pointer(at)?.as_str());
-    let name = display_name
-        .filter(|name| word("to").split_once(':').is_none_or(|(_, slug)| slug != *name))
-        .map(|name| format!(" ({})", text_of(&name.into())))
-        .unwrap_or_default();
-    format!("Grant {} {verb} {}{name} {} {scope}{from}{until}.", word("id"), word("to"), word("what"))
+    let from = grant.not_before.map(|time| format!(", from {time}")).unwrap_or_default();
+    let until = grant.expires_at.map(|time| format!(", until {time}")).unwrap_or_default();
+    let of_group = subject.group.as_ref().filter(|group| group.name != group.slug).map(|group| &group.name);
+    let of_user = subject.user.as_ref().filter(|user| user.display_name != user.username);
+    let name = of_group.or(of_user.and_then(|user| user.display_name.as_ref()));
+    let name = name.map(|name| format!(" ({})", word_of(name))).unwrap_or_default();
+    format!("Grant {id} {verb} {subject}{name} {what} {scope}{from}{until}.")
 }
 
 /// Adds a hint if a subject without a prefix, which names a user, is the name of a group.
@@ -301,17 +303,12 @@ fn refuse_role(_: &str) -> Result<String, &'static str> {
     Err("a deny names permissions with `-p`, never a role")
 }
 
-/// Replaces the id of the user who issued a grant by their username, if the caller may read it.
-async fn name_issuer(client: &Client, grant: &mut Value) -> Outcome<()> {
-    let Some(Value::String(issuer)) = grant.pointer_mut("/issued_by/id") else { return Ok(()) };
-    match client.get(&route(&["users", issuer])?, &[]).await {
-        Ok(user) => {
-            if let Some(name) = user.body.get("username").and_then(Value::as_str) {
-                name.clone_into(issuer);
-            }
-        }
-        Err(failure) if failure.exit == Exit::Denied || failure.code.as_deref() == Some("not_found") => {}
-        Err(failure) => return Err(failure),
+/// Returns the username of the user who issued a grant, if the caller may read it.
+async fn username_of_issuer(client: &Client, grant: &Grant) -> Outcome<Option<String>> {
+    let (Actor::User(issuer) | Actor::Service(issuer)) = grant.issued_by else { return Ok(None) };
+    match client.get(&route(&["users", &issuer.to_string()])?, &[]).await {
+        Ok(user) => Ok(user.parse::<User>()?.username),
+        Err(failure) if failure.exit == Exit::Denied || failure.has_code("not_found") => Ok(None),
+        Err(failure) => Err(failure),
     }
-    Ok(())
 }

@@ -1,6 +1,6 @@
 //! `charter group`: manages groups and their members.
 
-use super::{group_details, homes::HomeArgs, sharing::SharingArgs};
+use super::{group_details, homes::HomeArgs, object::valid, sharing::SharingArgs};
 use crate::{
     app::App,
     client::{Client, route},
@@ -13,19 +13,9 @@ use crate::{
     example::example,
     exit::{Exit, Failure, Outcome},
 };
-use charter_api_types::GroupPatch;
+use charter_api_types::{GroupCreate, GroupPatch, PreviewResponse};
 use charter_events::{DisplayName, QualifiedSlug, Slug};
 use reqwest::Method;
-use serde_json::{Value, json};
-
-/// The body of an edit. `GroupPatch` is public, so it can't gain the external id.
-#[derive(serde::Serialize)]
-struct GroupEdit {
-    #[serde(flatten)]
-    names: GroupPatch,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    external_id: Option<Option<String>>,
-}
 
 #[derive(Debug, clap::Subcommand)]
 pub(crate) enum Verb {
@@ -127,14 +117,19 @@ pub(crate) async fn run(app: &App, verb: Verb) -> Outcome {
             group_details::members(app, &client, &group, limit, &as_of).await?
         }
         Verb::Create { slug, name } => {
-            let response = client.post("/groups", &json!({"slug": slug, "name": name})).await?;
+            let mut group = GroupCreate::new(slug);
+            group.name = name;
+            let response = client.post("/groups", &group).await?;
             app.report_change("Group", "created", &GROUP, &response.body)?;
         }
         Verb::Edit { group, name, slug, external_id } => {
             let at = route(&["groups", &group])?;
             let current = client.get(&at, &[]).await?;
-            let external_id = external_id.map(|id| Some(id).filter(|id| !id.is_empty()));
-            let patch = GroupEdit { names: GroupPatch { name, slug }, external_id };
+            let mut patch = GroupPatch::default();
+            patch.name = name;
+            patch.slug = slug;
+            patch.external_id =
+                external_id.map(|id| (!id.is_empty()).then(|| valid(&id)).transpose()).transpose()?;
             let response = client.patch(&at, &current, &patch).await?;
             app.report_change("Group", "changed", &GROUP, &response.body)?;
         }
@@ -176,10 +171,12 @@ async fn add(client: &Client, group: &str, user: &str) -> Outcome<()> {
 async fn remove(app: &App, client: &Client, group: &str, user: &str) -> Outcome<bool> {
     let at = route(&["groups", group, "members", &user_name(client, user).await?])?;
     warn_of_gains(app, client, &at).await?;
+    // The removal itself reports a refusal, and a removal that is too large for a preview must still be made.
     let preview =
         if client.is_preview() { None } else { client.preview(Method::DELETE, &at, None, None).await.ok() };
     client.send(Method::DELETE, &at).await?;
-    Ok(preview.is_none_or(|preview| preview.body.get("event_count").and_then(Value::as_u64) != Some(0)))
+    let preview: Option<PreviewResponse> = preview.map(|preview| preview.parse()).transpose()?;
+    Ok(preview.is_none_or(|preview| preview.event_count > 0))
 }
 
 /// Adds to an error which user it is about, and what was not done for the others.

@@ -2,22 +2,22 @@
 
 use crate::{
     app::App,
-    client::{Client, route},
+    client::{Client, route, typed},
     cmd::shared::{
         args::{AsOfArgs, LimitArgs},
         eligibility_layouts::ELIGIBILITY,
         lists::print_rows,
-        table_layouts::{CEILING, GRANT, GROUP, origin_in_words, set},
+        table_layouts::{CEILING, GRANT, GROUP},
         values::counted,
     },
     exit::Outcome,
-    output::{Format, TableLayout, as_table, column},
+    output::{Format, TableLayout, as_table, column, rows_of, with_members},
 };
-use charter_api_types::Group;
+use charter_api_types::{Group, GroupMember};
 use serde_json::Value;
-use std::borrow::Cow;
 
 const MEMBER: TableLayout = TableLayout {
+    of: "GroupMember",
     columns: &[
         column("USERNAME", "/username /id"),
         column("NAME", "/display_name"),
@@ -25,7 +25,7 @@ const MEMBER: TableLayout = TableLayout {
         column("DELETED", "/deleted").if_set(),
     ],
     name: "/username /id",
-    view: member_in_words,
+    view: Some(member_in_words),
 };
 
 pub(super) async fn show(app: &App, client: &Client, group: &str, as_of: &AsOfArgs) -> Outcome<()> {
@@ -43,17 +43,13 @@ pub(super) async fn show(app: &App, client: &Client, group: &str, as_of: &AsOfAr
         app.out.line(&format!("\nNot shown: a further {}.", counted(gives.more, "item")))?;
     }
     let sections = [
-        ("Members have:", "/gives/grants", &GRANT),
-        ("Members may ask for:", "/gives/eligibilities", &ELIGIBILITY),
-        ("Members approve or oversee:", "/gives/approves", &ELIGIBILITY),
-        ("These ceilings name the group:", "/gives/ceilings", &CEILING),
+        ("Members have:", rows_of(&gives.grants), &GRANT),
+        ("Members may ask for:", rows_of(&gives.eligibilities), &ELIGIBILITY),
+        ("Members approve or oversee:", rows_of(&gives.approves), &ELIGIBILITY),
+        ("These ceilings name the group:", rows_of(&gives.ceilings), &CEILING),
     ];
-    for (heading, member, layout) in sections {
-        if let Some(rows) =
-            response.body.pointer(member).and_then(Value::as_array).filter(|rows| !rows.is_empty())
-        {
-            app.out.text(&format!("\n{heading}\n{}", as_table(layout, rows)))?;
-        }
+    for (heading, rows, layout) in sections.iter().filter(|(_, rows, _)| !rows.is_empty()) {
+        app.out.text(&format!("\n{heading}\n{}", as_table(layout, rows)?))?;
     }
     if gives == Default::default() {
         app.out.line("\nThe group gives nothing.")?;
@@ -72,8 +68,7 @@ pub(super) async fn members(
     print_rows(app, &found, limit, &MEMBER)
 }
 
-fn member_in_words(row: &Value) -> Cow<'_, Value> {
-    let mut view = row.clone();
-    set(&mut view, "added_by", origin_in_words(row.get("origin")).into());
-    Cow::Owned(view)
+fn member_in_words(row: &Value) -> Outcome<Value> {
+    let GroupMember { origin, .. } = typed(row)?;
+    Ok(with_members(row, [("added_by", origin.map(|origin| origin.to_string()).into())]))
 }

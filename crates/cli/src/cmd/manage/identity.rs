@@ -11,7 +11,7 @@ use crate::{
     example::example,
     exit::Outcome,
 };
-use charter_api_types as dto;
+use charter_api_types::{self as dto, User};
 use charter_events::{IssuedSubject, Issuer};
 use reqwest::Method;
 
@@ -54,9 +54,9 @@ pub(crate) enum Verb {
 pub(super) async fn run(app: &App, client: &Client, verb: Verb) -> Outcome<()> {
     match verb {
         Verb::Show { user } => {
-            let found = client.get(&route(&["users", &user_name(client, &user).await?])?, &[]).await?.body;
-            match found.get("identity") {
-                Some(identity) => app.out.one(&IDENTITY, identity),
+            let found = client.get(&route(&["users", &user_name(client, &user).await?])?, &[]).await?;
+            match found.parse::<User>()?.identity {
+                Some(identity) => app.out.one(&IDENTITY, &serde_json::json!(identity)),
                 None => {
                     app.out.note(&format!("{user} is not linked to an identity."));
                     Ok(())

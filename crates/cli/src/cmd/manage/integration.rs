@@ -7,7 +7,7 @@ use crate::{
     cmd::shared::{args::ConfirmArgs, documents::read_document, values::counted},
     example::example,
     exit::{Exit, Failure, Outcome},
-    output::{TableLayout, as_sent, column},
+    output::{TableLayout, column, word_of},
 };
 use charter_api_types::{
     Integration, IntegrationCreate, IntegrationCreated, IntegrationPatch, IntegrationQuota,
@@ -17,6 +17,7 @@ use charter_events::{ExternalId, Namespace, duration_text};
 use std::path::PathBuf;
 
 const INTEGRATION: TableLayout = TableLayout {
+    of: "Integration",
     columns: &[
         column("APPLICATION", "/name"),
         column("STATUS", "/status"),
@@ -26,7 +27,7 @@ const INTEGRATION: TableLayout = TableLayout {
         column("GRANTS", "/usage/grants"),
     ],
     name: "/name",
-    view: as_sent,
+    view: None,
 };
 
 #[derive(Debug, clap::Subcommand)]
@@ -151,7 +152,7 @@ pub(crate) async fn run(app: &App, verb: Verb) -> Outcome {
         Verb::Show { name } => {
             let response = get(&client, &name).await?;
             let integration: Integration = response.parse()?;
-            app.out.value(&response.body, || details(&integration, &response))?;
+            app.out.value(&response.body, || details(&integration))?;
         }
         Verb::Edit { name, acts_for, own_users_only, max_age, quota } => {
             let acts_for = (own_users_only || !acts_for.is_empty()).then_some(acts_for);
@@ -192,13 +193,13 @@ fn folder_name(integration: &Integration) -> String {
     }
 }
 
-fn details(integration: &Integration, response: &ApiResponse) -> String {
+fn details(integration: &Integration) -> String {
     let Integration { name, service, acts_for, usage, quota, .. } = integration;
     let groups: String = acts_for.iter().map(|group| format!(", group:{}", group.slug)).collect();
-    let status = response.body.get("status").and_then(serde_json::Value::as_str).unwrap_or_default();
+
     let lines = [
         ("application", name.to_string()),
-        ("status", status.to_owned()),
+        ("status", word_of(integration.status)),
         ("folder", folder_name(integration)),
         ("service", service.to_string()),
         ("acts for", format!("its own users{groups}")),

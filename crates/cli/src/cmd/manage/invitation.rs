@@ -11,7 +11,7 @@ use crate::{
     },
     example::example,
     exit::{Exit, Outcome},
-    output::{TableLayout, as_sent, column},
+    output::{TableLayout, column},
 };
 use charter_api_types::{Invitation, InvitationAccept, InvitationCreate, ResetLink, Secret};
 use charter_events::{DisplayName, ExternalId, Slug, Timestamp, suggested_command};
@@ -20,24 +20,26 @@ use serde_json::Value;
 
 /// One-time links that were sent: invitations and password resets.
 const LINK: TableLayout = TableLayout {
+    of: "Invitation",
     columns: &[
         column("USERNAME", "/user/username /user/id"),
         column("UNTIL", "/expires_at"),
         column("LINK", "/delivery"),
     ],
     name: "/user/username /user/id",
-    view: as_sent,
+    view: None,
 };
 
 /// Accounts whose invitation was not accepted yet.
 const PENDING: TableLayout = TableLayout {
+    of: "PendingInvitation",
     columns: &[
         column("USERNAME", "/user/username /user/id"),
         column("UNTIL", "/expires_at"),
         column("EMAIL", "/email_status"),
     ],
     name: "/user/username /user/id",
-    view: as_sent,
+    view: None,
 };
 
 #[derive(Debug, clap::Subcommand)]

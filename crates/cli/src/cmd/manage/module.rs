@@ -10,11 +10,9 @@ use crate::{
     cmd::shared::{args::ConfirmArgs, previews::preview_text},
     example::example,
     exit::{Exit, Failure, Outcome, ResultExt},
-    output::{TableLayout, as_sent, column},
+    output::{TableLayout, column},
 };
-use charter_api_types::{Module, ModuleStatus, PreviewResponse};
-use reqwest::Method;
-use serde_json::json;
+use charter_api_types::{Module, ModuleInstall, ModuleStatus, ModuleUpgrade};
 use std::{
     path::{Path, PathBuf},
     time::Duration,
@@ -23,6 +21,7 @@ use std::{
 const POLL_EVERY: Duration = Duration::from_millis(100);
 
 const MODULE: TableLayout = TableLayout {
+    of: "Module",
     columns: &[
         column("MODULE", "/name"),
         column("VERSION", "/version"),
@@ -30,7 +29,7 @@ const MODULE: TableLayout = TableLayout {
         column("CAUSE", "/cause").if_set(),
     ],
     name: "/name",
-    view: as_sent,
+    view: None,
 };
 
 #[derive(Debug, clap::Subcommand)]
@@ -79,7 +78,7 @@ pub(crate) async fn run(app: &App, verb: Verb) -> Outcome {
                 None => get(client, &name).await?.parse::<Module>()?.path,
             };
             let upgraded =
-                client.post(&route(&["modules", &name, "upgrade"])?, &json!({"path": path})).await?;
+                client.post(&route(&["modules", &name, "upgrade"])?, &ModuleUpgrade { path }).await?;
             wait_for_start(app, client, upgraded).await?;
         }
         Verb::Uninstall(args) => uninstall::run(app, client, args).await?,
@@ -97,12 +96,11 @@ async fn get(client: &Client, name: &str) -> Outcome<ApiResponse> {
 }
 
 async fn install(app: &App, client: &Client, path: &str, confirm: ConfirmArgs) -> Outcome<()> {
-    let installed = match client.post("/modules", &json!({"path": path, "take_over": app.is_preview()})).await
-    {
+    let body = ModuleInstall { path: path.to_owned(), take_over: app.is_preview() };
+    let installed = match client.post("/modules", &body).await {
         Err(failure) if failure.code.as_deref() == Some("namespace_exists") => {
-            let body = json!({"path": path, "take_over": true});
-            let preview: PreviewResponse =
-                client.preview(Method::POST, "/modules", None, Some(&body)).await?.parse()?;
+            let body = ModuleInstall { take_over: true, ..body };
+            let preview = client.preview_post("/modules", &body).await?;
             app.out.warn(&preview_text(&preview));
             let name = preview
                 .events

@@ -10,16 +10,18 @@ use crate::{
         names::user_name,
         object_names::{named_in, optional_container_ref, resolve, resolve_optional},
         table_layouts::{GRANT, OBJECT},
-        values::{counted, is_true},
+        values::counted,
     },
     example::example,
     exit::{Exit, Failure, Outcome},
+    output::rows_of,
 };
-use charter_api_types::{InheritanceRequest, MoveRequest, ObjectCreate, ObjectPatch, TransferRequest};
+use charter_api_types::{
+    InheritanceRequest, MoveRequest, ObjectAccess, ObjectCreate, ObjectPatch, TransferRequest,
+};
 use charter_events::{DisplayName, ExternalId, ObjectReference, ObjectType};
 use reqwest::Method;
 use serde::Serialize;
-use serde_json::Value;
 
 #[derive(Debug, Clone, clap::Args)]
 pub(crate) struct ObjectFilterArgs {
@@ -215,12 +217,10 @@ pub(super) async fn create(
                 .hint(format!("it is only optional with an external id, as in `{object}:ID`")));
         }
     };
-    let body = ObjectCreate {
-        object_type: valid::<ObjectType>(object_type)?,
-        name: Some(name.clone()),
-        external_id: external_id.map(valid::<ExternalId>).transpose()?,
-        parent: resolve_optional(client, optional_container_ref(client, parent.as_deref()).await?).await?,
-    };
+    let mut body = ObjectCreate::new(valid::<ObjectType>(object_type)?);
+    body.name = Some(name.clone());
+    body.external_id = external_id.map(valid::<ExternalId>).transpose()?;
+    body.parent = resolve_optional(client, optional_container_ref(client, parent.as_deref()).await?).await?;
     match (client.post("/objects", &body).await, parent) {
         (Err(failure), Some(folder))
             if failure.code.as_deref() == Some("not_held") && external_id.is_some() =>
@@ -235,7 +235,7 @@ pub(super) async fn create(
 async fn create_by_name(
     app: &App,
     client: &Client,
-    body: ObjectCreate,
+    mut body: ObjectCreate,
     name: &DisplayName,
     folder: &str,
 ) -> Outcome<()> {
@@ -246,7 +246,8 @@ async fn create_by_name(
     {
         return Err(Failure::new(Exit::Conflict, format!("there is already an object `{path}`")));
     }
-    let response = client.post("/objects", &ObjectCreate { external_id: None, ..body }).await?;
+    body.external_id = None;
+    let response = client.post("/objects", &body).await?;
     app.report(&format!("Object {path} created."), &OBJECT, &response.body)?;
     app.out.warn(&format!(
         "Programs know it as {}: an external id needs the permission to create platform-wide.",
@@ -288,33 +289,30 @@ async fn post_action(
 
 async fn access(app: &App, client: &Client, object: &str, as_of: AsOfArgs) -> Outcome<()> {
     let path = object_route(client, object, &["access"]).await?;
-    let mut body = client.get(&path, &as_of.query()).await?.body;
+    let response = client.get(&path, &as_of.query()).await?;
     if app.out.format() != crate::output::Format::Table {
-        return app.out.value(&body, String::new);
+        return app.out.value(&response.body, String::new);
     }
-    let eligibilities = eligible_access::of_response(&body)?;
-    let mut lists =
-        [("Grants on the object", "own", Vec::new()), ("Grants from above", "inherited", Vec::new())];
-    loop {
-        for (_, member, grants) in &mut lists {
-            grants.extend(body.get(*member).and_then(Value::as_array).cloned().unwrap_or_default());
-        }
-        let Some(cursor) = body.get("next").and_then(Value::as_str) else { break };
-        body = client.get(&path, &[as_of.query(), vec![("cursor", cursor.to_owned())]].concat()).await?.body;
+    let mut access: ObjectAccess = response.parse()?;
+    while let Some(cursor) = access.next {
+        let page: ObjectAccess =
+            client.get(&path, &[as_of.query(), vec![("cursor", cursor)]].concat()).await?.parse()?;
+        access.own.extend(page.own);
+        access.inherited.extend(page.inherited);
+        access.next = page.next;
     }
-    for (heading, _, grants) in lists.iter().filter(|(.., grants)| !grants.is_empty()) {
+    let lists = [("Grants on the object", access.own), ("Grants from above", access.inherited)];
+    for (heading, grants) in lists.iter().filter(|(_, grants)| !grants.is_empty()) {
         app.out.line(&format!("{heading}:"))?;
-        app.out.rows(&GRANT, grants)?;
+        app.out.rows(&GRANT, &rows_of(grants))?;
     }
-    eligible_access::print_below(app, &eligibilities)?;
-    match body.get("hidden_grants").and_then(Value::as_u64) {
-        Some(hidden @ 1..) => {
-            app.out.line(&format!("From above: {} you can't see.", counted(hidden, "grant")))
-        }
-        _ if !is_true(&body, "inherits") => {
+    eligible_access::print_below(app, &access.eligibilities.unwrap_or_default())?;
+    match access.hidden_grants {
+        hidden @ 1.. => app.out.line(&format!("From above: {} you can't see.", counted(hidden, "grant"))),
+        0 if !access.inherits => {
             app.out.line("Inheritance is off: only wildcards in platform-wide roles apply from above.")
         }
-        _ => Ok(()),
+        0 => Ok(()),
     }
 }
 
@@ -330,7 +328,7 @@ pub(super) async fn object_route(client: &Client, object: &str, more: &[&str]) -
     route(&segments)
 }
 
-fn valid<T>(text: &str) -> Outcome<T>
+pub(super) fn valid<T>(text: &str) -> Outcome<T>
 where
     T: std::str::FromStr,
     T::Err: std::fmt::Display,

@@ -9,8 +9,9 @@ use crate::{
         table_layouts::{OBJECT_TYPE, PERMISSION},
     },
     exit::{Exit, Failure, Outcome},
+    output::{rows_of, word_of},
 };
-use serde_json::Value;
+use charter_api_types::{NamespaceNode, Permissions};
 
 #[derive(Debug, clap::Subcommand)]
 pub(crate) enum Verb {
@@ -46,16 +47,21 @@ pub(crate) async fn run(app: &App, verb: Verb) -> Outcome {
             query.extend(object_type.map(|t| ("object_type", t)));
             query.extend(tree.then(|| ("shape", "tree".to_owned())));
             if tree && sharing.on.is_none() {
-                let body = client.get("/permissions", &query).await?.body;
-                app.out.value(body.get("tree").unwrap_or(&Value::Null), || tree_text(&body))?;
+                let tree = client
+                    .get("/permissions", &query)
+                    .await?
+                    .parse::<Permissions>()?
+                    .tree
+                    .unwrap_or_default();
+                app.out.value(&rows_of(&tree).into(), || tree_text(&tree))?;
             } else {
                 sharing.list(app, &client, "/permissions", &query, limit, &PERMISSION).await?;
             }
         }
         Verb::Types => {
-            let body = client.get("/permissions", &[("limit", "1".to_owned())]).await?.body;
-            let types = body.get("object_types").and_then(Value::as_array).cloned().unwrap_or_default();
-            app.out.rows(&OBJECT_TYPE, &types)?;
+            let catalog: Permissions =
+                client.get("/permissions", &[("limit", "1".to_owned())]).await?.parse()?;
+            app.out.rows(&OBJECT_TYPE, &rows_of(&catalog.object_types))?;
         }
     }
     Ok(Exit::Done)
@@ -64,31 +70,22 @@ pub(crate) async fn run(app: &App, verb: Verb) -> Outcome {
 /// Fails if the catalog has no permission of this namespace: an empty list would hide a mistyped name.
 async fn require_namespace(client: &Client, name: &str) -> Outcome<()> {
     let query = [("namespace", name.to_owned()), ("limit", "1".to_owned())];
-    let body = client.get("/permissions", &query).await?.body;
-    if body.get("items").and_then(Value::as_array).is_none_or(Vec::is_empty) {
+    let catalog: Permissions = client.get("/permissions", &query).await?.parse()?;
+    if catalog.items.is_none_or(|items| items.is_empty()) {
         return Err(Failure::error(format!("the catalog has no namespace `{name}`"))
             .hint("`charter application permission ls` lists all permissions"));
     }
     Ok(())
 }
 
-fn tree_text(body: &Value) -> String {
-    let items = |value: &Value, member: &str| {
-        value.get(member).and_then(Value::as_array).cloned().unwrap_or_default()
-    };
-    let text =
-        |value: &Value, member: &str| value.get(member).map(crate::output::text_of).unwrap_or_default();
+fn tree_text(tree: &[NamespaceNode]) -> String {
     let mut lines = String::new();
-    for namespace in items(body, "tree") {
-        lines.push_str(&format!("{}\n", text(&namespace, "namespace")));
-        for resource in items(&namespace, "resources") {
-            lines.push_str(&format!("  {}\n", text(&resource, "resource")));
-            for permission in items(&resource, "permissions") {
-                lines.push_str(&format!(
-                    "    {}  {}\n",
-                    text(&permission, "key"),
-                    text(&permission, "description")
-                ));
+    for namespace in tree {
+        lines.push_str(&format!("{}\n", namespace.namespace));
+        for resource in &namespace.resources {
+            lines.push_str(&format!("  {}\n", resource.resource));
+            for permission in &resource.permissions {
+                lines.push_str(&format!("    {}  {}\n", permission.key, word_of(&permission.description)));
             }
         }
     }

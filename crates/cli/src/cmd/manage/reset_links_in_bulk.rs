@@ -9,7 +9,7 @@ use crate::{
         values::counted,
     },
     exit::{Exit, Failure, Outcome},
-    output::{TableLayout, as_sent, column},
+    output::{OWN_ROWS, TableLayout, column},
 };
 use charter_api_types::{CurrentUser, ResetLink, User, UserStatus};
 use charter_events::UserKind;
@@ -17,9 +17,10 @@ use reqwest::Method;
 use serde_json::{Value, json};
 
 const RESULT: TableLayout = TableLayout {
+    of: OWN_ROWS,
     columns: &[column("USER", "/user"), column("LINK", "/link").if_set(), column("RESULT", "/result")],
     name: "/user",
-    view: as_sent,
+    view: None,
 };
 
 pub(super) async fn run(app: &App, client: &Client, confirm: ConfirmArgs) -> Outcome {

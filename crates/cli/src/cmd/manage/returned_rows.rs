@@ -5,7 +5,7 @@ use crate::{
     client::Client,
     cmd::shared::{args::ConfirmArgs, values::counted},
     exit::{Failure, Outcome, ResultExt},
-    output::{TableLayout, as_sent, column},
+    output::{TableLayout, column},
 };
 use charter_api_types::{ReturnedRow, RowsConfirmation, RowsConfirmed};
 use std::collections::BTreeSet;
@@ -14,9 +14,10 @@ use std::collections::BTreeSet;
 const IDS_AT_ONCE: usize = 1_000;
 
 const RETURNED: TableLayout = TableLayout {
+    of: "ReturnedRow",
     columns: &[column("ID", "/name"), column("VANISHED", "/vanished_at"), column("WITHHELD", "/withheld")],
     name: "/name",
-    view: as_sent,
+    view: None,
 };
 
 #[derive(Debug, clap::Args)]

@@ -12,10 +12,9 @@ use crate::{
     example::example,
     exit::{Exit, Failure, Outcome},
 };
-use charter_api_types::{Role, RolePatch};
+use charter_api_types::{Role, RoleCreate, RolePatch};
 use charter_events::{DisplayName, Pattern, QualifiedSlug, RoleScope};
 use reqwest::Method;
-use serde_json::json;
 
 /// Where a role may be assigned.
 #[derive(Debug, Clone, Copy, clap::ValueEnum)]
@@ -123,7 +122,8 @@ pub(crate) async fn run(app: &App, verb: Verb) -> Outcome {
                 Scope::Both if slug.home.is_some() => RoleScope::Object,
                 other => other.into(),
             };
-            let body = json!({"slug": slug, "name": name, "scope": scope, "permissions": permissions});
+            let mut body = RoleCreate::new(slug, scope, permissions);
+            body.name = name;
             let response = client.post("/roles", &body).await?;
             app.report_change("Role", "created", &ROLE, &response.body)?;
         }

@@ -8,12 +8,11 @@ use crate::{
         args::LimitArgs,
         lists,
         table_layouts::{GROUP_REF, PERMISSION, ROLE, USER_REF},
-        values::is_true,
     },
     exit::{Failure, Outcome},
-    output::TableLayout,
+    output::{TableLayout, rows_of},
 };
-use serde_json::Value;
+use charter_api_types::SharingOptions;
 
 /// For sharing which object.
 #[derive(Debug, clap::Args)]
@@ -51,10 +50,16 @@ impl SharingArgs {
         if !query.iter().map(|(name, _)| *name).eq(is_search.then_some("q")) {
             return Err(Failure::usage(format!("use {usage}, without other filters")));
         }
-        let options = client.get(&object_route(client, &object, &["sharing"]).await?, query).await?.body;
-        let rows = options.pointer(path).and_then(Value::as_array).map_or(&[][..], Vec::as_slice);
-        let has_more = is_true(&options, "more") || rows.len() > limit.limit;
-        app.out.incomplete_if(has_more).rows(&layout, rows.get(..limit.limit).unwrap_or(rows))?;
+        let options: SharingOptions =
+            client.get(&object_route(client, &object, &["sharing"]).await?, query).await?.parse()?;
+        let rows = match path {
+            "/users" => rows_of(&options.users),
+            "/groups" => rows_of(&options.groups),
+            "/roles" => rows_of(&options.roles),
+            _ => rows_of(&options.permissions),
+        };
+        let has_more = options.more || rows.len() > limit.limit;
+        app.out.incomplete_if(has_more).rows(&layout, rows.get(..limit.limit).unwrap_or(&rows))?;
         if has_more {
             app.out.note("There are more matches than are shown.");
         }

@@ -5,7 +5,7 @@ use crate::{
     client,
     cmd::shared::{documents::read_document, values::counted},
     exit::{Exit, Failure, Outcome, ResultExt},
-    output::{TableLayout, as_sent, column},
+    output::{OWN_ROWS, TableLayout, column},
     prompts::variable,
 };
 use charter_daemon::LogQueue;
@@ -21,13 +21,14 @@ const REQUEST_TIMEOUT: Duration = Duration::from_secs(60);
 const PRINTED_FAULTS_MAX: usize = 50;
 
 const DIFFERENCE: TableLayout = TableLayout {
+    of: OWN_ROWS,
     columns: &[
         column("OUTCOME", "/outcome"),
         column("ITEM", "/description"),
         column("DIFFERS IN", "/changed"),
     ],
     name: "/description",
-    view: as_sent,
+    view: None,
 };
 
 #[derive(Debug, clap::Args)]

@@ -21,7 +21,7 @@ use crate::{
     exit::{Exit, Failure, Outcome},
     output::Format,
 };
-use charter_api_types::{CredentialResetRequest, UserCreate, UserPatch};
+use charter_api_types::{CredentialResetRequest, User, UserCreate, UserPatch};
 use charter_events::{DisplayName, ExternalId, Slug, UserKind, suggested_command};
 use reqwest::Method;
 
@@ -222,7 +222,7 @@ async fn create(app: &App, client: &Client, args: Create) -> Outcome<()> {
     };
     let response = client.post("/users", &body).await?;
     app.report_change("User", "created", &USER, &response.body)?;
-    let can_sign_in = body.kind == Some(UserKind::Person) && response.body.get("integration").is_none();
+    let can_sign_in = body.kind == Some(UserKind::Person) && response.parse::<User>()?.integration.is_none();
     if can_sign_in && body.password.is_none() && app.out.format() == Format::Table {
         let name = body.username;
         app.out.note(&format!(

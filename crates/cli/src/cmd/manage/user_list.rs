@@ -10,9 +10,9 @@ use crate::{
         table_layouts::ACCOUNT,
     },
     exit::{Failure, Outcome},
-    output::Format,
+    output::{Format, word_of},
 };
-use serde_json::Value;
+use charter_api_types::User;
 
 const PATH: &str = "/users";
 const KINDS: [&str; 2] = ["person", "service"];
@@ -73,9 +73,14 @@ async fn filter_here(
         }
     }
     let mut found = with_details(client, query, LimitArgs::NONE).await?;
-    found.rows.retain(|row| {
-        filters.iter().all(|(name, value)| row.get(name).and_then(Value::as_str) == Some(value))
-    });
+    let is_wanted = |user: &User| {
+        filters.iter().all(|(name, value)| {
+            *value == if *name == "kind" { word_of(user.kind) } else { word_of(user.status) }
+        })
+    };
+    let users = found.parse()?;
+    found.rows =
+        users.iter().zip(found.rows).filter(|(user, _)| is_wanted(user)).map(|(_, row)| row).collect();
     found.has_more = found.rows.len() > limit;
     found.rows.truncate(limit);
     Ok(found)

@@ -7,7 +7,7 @@ use crate::{
     app::App,
     cmd::shared::times::now,
     exit::{Exit, Failure, Outcome, error_chain},
-    output::{TableLayout, as_sent, column},
+    output::{OWN_ROWS, TableLayout, column},
 };
 use charter_control::{StartProgress, fold_log};
 use charter_events::{EVENT_TYPES, Head};
@@ -20,7 +20,6 @@ use charter_server::{
 };
 use charter_store::verify::check_ends;
 use protection::{Protection, ProtectionArgs};
-use serde_json::{Value, json};
 use std::sync::Arc;
 
 mod backups;
@@ -51,34 +50,44 @@ pub(crate) struct Args {
 }
 
 const SHAPE: TableLayout = TableLayout {
+    of: OWN_ROWS,
     columns: &[column("CHECK", "/check"), column("RESULT", "/result"), column("DETAIL", "/detail")],
     name: "/check",
-    view: as_sent,
+    view: None,
 };
 
 /// The results of the checks, in order.
-struct Findings(Vec<Value>);
+struct Findings(Vec<Finding>);
+
+#[derive(serde::Serialize)]
+struct Finding {
+    check: String,
+    result: &'static str,
+    detail: String,
+}
+
+const WRONG: &str = "WRONG";
 
 impl Findings {
     fn push(&mut self, check: &str, result: Result<String, String>) {
         let (label, detail) = match result {
             Ok(detail) => ("ok", detail),
-            Err(detail) => ("WRONG", detail),
+            Err(detail) => (WRONG, detail),
         };
-        self.0.push(json!({"check": check, "result": label, "detail": detail}));
+        self.0.push(Finding { check: check.to_owned(), result: label, detail });
     }
 
     fn push_protection(&mut self, check: &str, protection: Protection) {
         match protection {
             Protection::InPlace(detail) => self.push(check, Ok(detail)),
             Protection::Recommended(detail) => {
-                self.0.push(json!({"check": check, "result": "advice", "detail": detail}))
+                self.0.push(Finding { check: check.to_owned(), result: "advice", detail })
             }
         }
     }
 
     fn wrong(&self) -> usize {
-        self.0.iter().filter(|row| row.get("result").and_then(Value::as_str) == Some("WRONG")).count()
+        self.0.iter().filter(|row| row.result == WRONG).count()
     }
 }
 
@@ -125,7 +134,7 @@ pub(crate) async fn run(app: &App, args: Args) -> Outcome {
         Err(cause) => findings.push("provider", Err(cause)),
     }
     opened.close().await;
-    app.out.rows(&SHAPE, &findings.0)?;
+    app.out.many_rows(&SHAPE, &findings.0)?;
     match findings.wrong() {
         0 => Ok(Exit::Done),
         count => Err(Failure::error(format!("{count} of {} checks failed", findings.0.len()))),

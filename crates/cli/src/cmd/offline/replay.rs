@@ -11,6 +11,7 @@ mod inventory;
 mod periods;
 mod prove;
 mod rebuild;
+mod simulation;
 mod source;
 mod verify;
 

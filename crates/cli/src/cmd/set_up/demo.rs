@@ -176,7 +176,7 @@ async fn refuse_unless_room(client: &Client, demo: &Demo) -> Outcome<()> {
     }
     let users = demo.users.iter().map(|user| vec!["users", user.username.as_str()]);
     let groups = demo.groups.iter().map(|group| vec!["groups", group.slug.as_str()]);
-    let roles = demo.roles.iter().map(|role| vec!["roles", role.slug.as_str()]);
+    let roles = demo.roles.iter().map(|role| vec!["roles", role.slug.local.as_str()]);
     let objects =
         demo.objects.iter().map(|object| vec!["objects", object.object_type.as_str(), object.id.as_str()]);
     for path in users.chain(groups).chain(roles).chain(objects) {
@@ -226,7 +226,9 @@ async fn create_users_and_groups(
         client.post("/users", &body).await?;
     }
     for Group { slug, name, members } in groups {
-        client.post("/groups", &GroupCreate { slug: slug.clone(), name: Some(name) }).await?;
+        let mut group = GroupCreate::new(slug.clone().into());
+        group.name = Some(name);
+        client.post("/groups", &group).await?;
         for member in members {
             client.send(Method::PUT, &route(&["groups", slug.as_str(), "members", &member])?).await?;
         }
@@ -239,9 +241,11 @@ async fn create_objects(app: &App, client: &Client, objects: Vec<Object>) -> Out
     let count = objects.len();
     for Object { object_type, id, name, parent, inheritance_off, owner } in objects {
         let at = route(&["objects", object_type.as_str(), id.as_str()])?;
-        client
-            .post("/objects", &ObjectCreate { object_type, name: Some(name), external_id: Some(id), parent })
-            .await?;
+        let mut object = ObjectCreate::new(object_type);
+        object.name = Some(name);
+        object.external_id = Some(id);
+        object.parent = parent;
+        client.post("/objects", &object).await?;
         if inheritance_off {
             client.post(&format!("{at}/inheritance"), &InheritanceRequest { inherits: false }).await?;
         }

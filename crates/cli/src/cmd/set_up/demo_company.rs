@@ -7,10 +7,9 @@ use crate::{
 };
 use charter_api_types::{
     DemoApplication, DemoEscalation, DemoPlan, DemoRequest, DemoStage, IntegrationCreated, ResetLink,
-    SessionStarted,
+    ResetRequest, Secret, SessionStarted, SignInRequest,
 };
 use reqwest::{Method, StatusCode};
-use serde_json::json;
 use std::time::Duration;
 use tokio::task::JoinSet;
 use uuid::Uuid;
@@ -93,10 +92,11 @@ async fn ask_as_requester(client: &Client, escalation: &DemoEscalation) -> Outco
     let username = escalation.user.as_str();
     let link: ResetLink =
         client.send(Method::POST, &route(&["users", username, "reset-link"])?).await?.parse()?;
-    let password = Uuid::new_v4().to_string();
+    let secret = link.secret.ok_or_else(|| Failure::error("the link for a password was sent by e-mail"))?;
+    let password = Secret::new(Uuid::new_v4().to_string());
     let anonymous = Client::new(client.server().to_owned(), None, None)?;
-    anonymous.post("/password/reset", &json!({"secret": link.secret, "password": password})).await?;
-    let credentials = json!({"username": username, "password": password});
+    anonymous.post("/password/reset", &ResetRequest { secret, password: password.clone() }).await?;
+    let credentials = SignInRequest { username: username.to_owned(), password, proof: None, cookie: false };
     let session: SessionStarted = anonymous.post("/session", &credentials).await?.parse()?;
     let requester = Client::new(client.server().to_owned(), session.secret, None)?;
     let asked = requester.post("/escalations", &escalation.request).await;

@@ -1,8 +1,8 @@
 //! Says in words what the decision log does not know, and which recorded requests a change would refuse.
 
-use super::{table_layouts::scope_name, values::counted};
+use super::values::counted;
+use crate::cmd::shared::row_words::scope_name;
 use charter_api_types::{DecisionCoverage, DecisionGap, DecisionGapCause, RefusedRequests};
-use serde_json::json;
 
 const GAPS_MAX: usize = 5;
 const QUESTIONS_MAX: usize = 10;
@@ -50,7 +50,7 @@ pub(crate) fn refused_requests(refused: &RefusedRequests) -> Vec<String> {
     match &refused.items {
         Some(items) => {
             for item in items.iter().take(QUESTIONS_MAX) {
-                let scope = scope_name(&json!(item.scope));
+                let scope = scope_name(&item.scope);
                 let times = counted(item.count, "time");
                 lines.push(format!("  {}: {} on {scope}, {times}", item.user, item.permission));
             }

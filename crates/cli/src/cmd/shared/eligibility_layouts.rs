@@ -1,14 +1,17 @@
 //! How eligibilities and their rules are printed.
 
 use super::values::counted;
-use crate::output::{TableLayout, column, csv_of_report, text_of};
+use crate::{
+    client::typed,
+    exit::Outcome,
+    output::{TableLayout, column, csv_of_report, text_of},
+};
 use charter_api_types::{Eligibility, EscalationRules};
 use charter_events::duration_text;
-use serde::Deserialize;
 use serde_json::{Value, json};
-use std::borrow::Cow;
 
 pub(crate) const ELIGIBILITY: TableLayout = TableLayout {
+    of: "Eligibility",
     columns: &[
         column("ELIGIBILITY", "/id"),
         column("WHO", "/who"),
@@ -18,25 +21,29 @@ pub(crate) const ELIGIBILITY: TableLayout = TableLayout {
         csv_of_report("eligibilities"),
     ],
     name: "/id",
-    view: in_words,
+    view: Some(in_words),
 };
 pub(crate) const TARGET: TableLayout = TableLayout {
+    of: "Eligibility",
     columns: &[column("ROLE", "/role"), column("ON", "/scope"), column("RULES", "/rules")],
     name: "/role",
-    view: in_words,
+    view: Some(in_words),
 };
 
-fn in_words(row: &Value) -> Cow<'_, Value> {
-    let Ok(Eligibility { id, subject, role, scope, rules, ended_for, .. }) = Eligibility::deserialize(row)
-    else {
-        return Cow::Borrowed(row);
-    };
-    let who = subject.to_string();
-    let mut rules = rules_text(&rules);
-    if let Some(giver) = ended_for {
-        rules.push_str(&format!("; not for {giver}, who gave it and lost the role"));
-    }
-    Cow::Owned(json!({"id": id, "who": who, "role": role, "scope": scope, "rules": rules}))
+fn in_words(row: &Value) -> Outcome<Value> {
+    let it: Eligibility = typed(row)?;
+    Ok(
+        json!({"id": it.id, "who": it.subject.to_string(), "role": it.role, "scope": it.scope, "rules": terms_text(&it)}),
+    )
+}
+
+/// Words the rules of an eligibility, and for whom it has ended.
+pub(crate) fn terms_text(eligibility: &Eligibility) -> String {
+    let ended = eligibility
+        .ended_for
+        .as_ref()
+        .map(|giver| format!("; not for {giver}, who gave it and lost the role"));
+    rules_text(&eligibility.rules) + &ended.unwrap_or_default()
 }
 
 pub(crate) fn rules_text(rules: &EscalationRules) -> String {

@@ -7,14 +7,7 @@ use crate::{
     output::{Format, as_table},
 };
 use charter_api_types::EligibleAccess;
-use serde::Deserialize;
 use serde_json::Value;
-
-/// Returns the member `eligibilities` of a response.
-pub(crate) fn of_response(body: &Value) -> Outcome<EligibleAccess> {
-    let member = body.get("eligibilities").map(EligibleAccess::deserialize).transpose();
-    Ok(member.context("understand the server's response")?.unwrap_or_default())
-}
 
 /// Prints the eligibilities below a table of who has access. Beside data for programs, they go to stderr.
 pub(crate) fn print_below(app: &App, access: &EligibleAccess) -> Outcome<()> {
@@ -22,7 +15,7 @@ pub(crate) fn print_below(app: &App, access: &EligibleAccess) -> Outcome<()> {
     if access.items.is_empty() {
         return Ok(());
     }
-    let text = format!("Eligible to escalate:\n{}", as_table(&ELIGIBILITY, &rows(access)?));
+    let text = format!("Eligible to escalate:\n{}", as_table(&ELIGIBILITY, &rows(access)?)?);
     if app.out.format() == Format::Table {
         return app.out.text(&text);
     }

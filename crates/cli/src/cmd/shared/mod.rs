@@ -15,6 +15,7 @@ pub(crate) mod object_names;
 pub(crate) mod period_report;
 pub(crate) mod place_verdict;
 pub(crate) mod previews;
+pub(crate) mod row_words;
 pub(crate) mod summary_text;
 pub(crate) mod table_layouts;
 pub(crate) mod times;

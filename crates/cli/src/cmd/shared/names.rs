@@ -1,11 +1,8 @@
 //! Users and permissions, as people type them.
 
-use crate::{
-    client::Client,
-    exit::{Failure, Outcome},
-};
+use crate::{client::Client, exit::Outcome};
+use charter_api_types::CurrentUser;
 use charter_events::{InvalidName, Pattern, PermissionKey, Slug};
-use serde_json::Value;
 use std::str::FromStr;
 
 /// Returns the name of a user, who may also be written like a subject, as `user:alice`.
@@ -18,9 +15,7 @@ pub(crate) async fn user_name(client: &Client, text: &str) -> Outcome<String> {
     if text != "me" {
         return Ok(without_user_prefix(text).to_owned());
     }
-    let me = client.get("/user/me", &[]).await?.body;
-    let id = me.pointer("/user/id").and_then(Value::as_str).map(str::to_owned);
-    id.ok_or_else(|| Failure::error("the server's response does not name you"))
+    Ok(client.get("/user/me", &[]).await?.parse::<CurrentUser>()?.user.id.to_string())
 }
 
 /// Parses the name of a new user. `me` would be ambiguous.

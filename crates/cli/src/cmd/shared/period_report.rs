@@ -3,13 +3,13 @@
 use super::{
     args::LimitArgs,
     heading::{Heading, HeadingArgs},
-    table_layouts::set,
     times::{parse_first_version, parse_last_version},
 };
 use crate::{
     app::App,
+    client::typed,
     exit::{Exit, Outcome},
-    output::{Format, TableLayout, as_sent, column, csv_of_report},
+    output::{Format, OWN_ROWS, TableLayout, column, csv_of_report, with_members},
 };
 use charter_api_types::{
     AccessPeriod, AccessPeriods, AuditActor, Change, GroupRef, PeriodCause, PeriodEligibility, PeriodGrant,
@@ -18,14 +18,13 @@ use charter_api_types::{
 use charter_events::PermissionKey;
 use charter_policy::periods::PermissionSelection;
 use charter_store::AsOf;
-use serde::Deserialize;
 use serde_json::{Value, json};
-use std::borrow::Cow;
 
 /// The most permissions or grants that a cell of a table names.
 const SHOWN_ITEMS_MAX: usize = 3;
 
 const TABLE: TableLayout = TableLayout {
+    of: OWN_ROWS,
     columns: &[
         column("USER", "/user").if_set(),
         column("OBJECT", "/object").if_set(),
@@ -38,14 +37,12 @@ const TABLE: TableLayout = TableLayout {
         column("NOTE", "/note").if_set(),
     ],
     name: "/user /object",
-    view: as_sent,
+    view: None,
 };
 
 const FILE: TableLayout = TableLayout {
     columns: &[csv_of_report("periods")],
-    view: |row| {
-        AccessPeriod::deserialize(row).map_or(Cow::Borrowed(row), |period| Cow::Owned(file_row(&period)))
-    },
+    view: Some(|row| Ok(file_row(&typed(row)?))),
     ..TABLE
 };
 
@@ -105,7 +102,7 @@ impl PeriodReport {
                     "items": answer.items,
                 });
                 if !answer.reused_names.is_empty() {
-                    set(&mut document, "reused_names", json!(answer.reused_names));
+                    document = with_members(&document, [("reused_names", json!(answer.reused_names))]);
                 }
                 app.out.value(&document, String::new)?;
             }
@@ -192,7 +189,7 @@ impl PeriodReport {
             "user": self.user.is_none().then(|| period.user.to_string()),
             "object": (self.user.is_some() || self.period.every_place || self.eligible).then(|| scope_name(&period.scope)),
             "permissions": (!matches!(self.permission, Some(PermissionSelection::Key(_)))).then_some(permissions),
-            "began": began.unwrap_or_else(|| json!({"at": "earlier"})),
+            "began": began.map_or_else(|| json!({"at": "earlier"}), |cells| json!(cells)),
             "ended": period.ended.as_ref().map(|cause| cause_cells(cause, Change::Lost)),
             "through": shortened(through(period, Detail::WithOrigin)),
             "note": (!notes.is_empty()).then_some(notes),
@@ -210,20 +207,20 @@ fn shortened(mut items: Vec<String>) -> Vec<String> {
 
 /// Returns the columns of a file that are sentences.
 fn file_row(period: &AccessPeriod) -> Value {
-    let began = period.began.as_ref().map(|cause| cause_cells(cause, Change::Gained)).unwrap_or_default();
-    let ended = period.ended.as_ref().map(|cause| cause_cells(cause, Change::Lost)).unwrap_or_default();
+    let began = period.began.as_ref().map(|cause| cause_cells(cause, Change::Gained));
+    let ended = period.ended.as_ref().map(|cause| cause_cells(cause, Change::Lost));
     json!({
-        "began_cause": began.get("cause"),
-        "began_by": began.get("by"),
-        "ended_cause": ended.get("cause"),
-        "ended_by": ended.get("by"),
+        "began_cause": began.as_ref().map(|it| &it.cause),
+        "began_by": began.as_ref().map(|it| &it.by),
+        "ended_cause": ended.as_ref().map(|it| &it.cause),
+        "ended_by": ended.as_ref().map(|it| &it.by),
         "through": through(period, Detail::Source),
         "given_by": through(period, Detail::WithOrigin),
     })
 }
 
 /// A grant's start or expiry has no actor, so the cells name who issued the grant, and their reason.
-fn cause_cells(cause: &PeriodCause, change: Change) -> Value {
+fn cause_cells(cause: &PeriodCause, change: Change) -> CauseCells {
     let (what, actor) = match (&cause.command, cause.grants.first()) {
         (Some(command), _) => (command.type_name.as_str(), Some(&command.actor)),
         (None, Some(grant)) => (boundary_name(grant, change), Some(&grant.issued_by)),
@@ -233,12 +230,15 @@ fn cause_cells(cause: &PeriodCause, change: Change) -> Value {
     let preposition = if cause.command.is_some() { "by" } else { "from" };
     let person = by.as_ref().map(|name| format!(" {preposition} {name}")).unwrap_or_default();
     let reason = cause.reason.as_ref().map(|reason| format!(": \"{reason}\"")).unwrap_or_default();
-    json!({
-        "at": cause.at,
-        "text": format!("{what}{person}{reason}"),
-        "cause": what,
-        "by": by,
-    })
+    CauseCells { at: cause.at, text: format!("{what}{person}{reason}"), cause: what.to_owned(), by }
+}
+
+#[derive(serde::Serialize)]
+struct CauseCells {
+    at: charter_events::Timestamp,
+    text: String,
+    cause: String,
+    by: Option<String>,
 }
 
 fn boundary_name(grant: &PeriodGrant, change: Change) -> &'static str {

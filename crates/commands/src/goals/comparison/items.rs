@@ -215,11 +215,16 @@ impl Comparison<'_> {
         let things: Vec<Thing> = self.grants_like(&issue).map(|grant| Thing::Grant(grant.id)).collect();
         let has_changed = || self.is_any_new(self.grants_like(&issue)) || self.was_taken_away(goal, &issue);
         if has_ended {
-            let lasts = |grant: GrantView<'_>| !grant.has_ended(now) && !policy.is_escalation_grant(grant.id);
+            let lasts = |grant: GrantView<'_>| {
+                !grant.has_ended(now)
+                    && !policy.is_escalation_grant(grant.id)
+                    && !goal.other_times.spares(&grant)
+            };
             let changed = differing([("expires_at", self.grants_like(&issue).any(lasts))]);
             return Finding::existing(things, changed, has_changed);
         }
-        let GrantDifference { existing, replaced, changed } = GrantDifference::of(policy, &issue);
+        let GrantDifference { existing, replaced, changed } =
+            GrantDifference::of(policy, &issue, &goal.other_times);
         if existing.is_none() && replaced.is_empty() {
             return Finding::missing(has_changed());
         }

@@ -4,8 +4,8 @@ use super::Comparison;
 use crate::{
     ScheduleDeletion,
     goals::{
-        CeilingGoal, ContentName, CustomerMember, Goal, GrantGoal, Membership, ObjectName, SubjectName,
-        UserRemoval,
+        CeilingGoal, ContentName, CustomerMember, Goal, GrantGoal, Membership, ObjectName, OtherTimes,
+        SubjectName, UserRemoval,
     },
 };
 use charter_events::{
@@ -121,6 +121,7 @@ fn goal_of(grant: &GrantView<'_>, scope: ObjectName) -> GrantGoal {
         reach: grant.reach,
         not_before: None,
         expires_at: None,
+        other_times: OtherTimes::default(),
     }
 }
 

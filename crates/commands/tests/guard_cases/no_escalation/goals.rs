@@ -4,8 +4,8 @@ use crate::random_commands::CommandGenerator;
 use charter_commands::{
     ApplyChanges, ApplyGuardedChanges, Command, RepairDifferences, ScheduleDeletion,
     goals::{
-        AccessGoal, ContentName, Goal, GrantGoal, Membership, ObjectGoal, ObjectName, OwnedObjects, RoleGoal,
-        SubjectName, UserRemoval,
+        AccessGoal, ContentName, Goal, GrantGoal, Membership, ObjectGoal, ObjectName, OtherTimes,
+        OwnedObjects, RoleGoal, SubjectName, UserRemoval,
     },
 };
 use charter_events::{Content, ObjectId, Reach, Scope, Subject, UserId};
@@ -160,6 +160,7 @@ impl CommandGenerator {
             reach: Reach { affects: grant.affects, child_types: grant.child_types },
             not_before: grant.not_before,
             expires_at: grant.expires_at,
+            other_times: OtherTimes::default(),
         }
     }
 }

@@ -8,10 +8,8 @@ use super::{
     pages::Pages,
 };
 use crate::request::Request;
-use charter_api_types::{AccessRequest, AccessRequestDecline, AccessRequestGrant};
+use charter_api_types::{AccessRequest, AccessRequestCreate, AccessRequestDecline, AccessRequestGrant};
 use reqwest::Method;
-use serde::Serialize;
-use serde_json::json;
 use std::fmt::Display;
 
 /// A part of the access requests that the caller may see.
@@ -46,17 +44,6 @@ impl AccessRequests {
     }
 }
 
-#[derive(Serialize)]
-struct NewRequest<'a> {
-    object: &'a str,
-    #[serde(flatten)]
-    access: &'a Access,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    seconds: Option<u32>,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    reason: Option<&'a str>,
-}
-
 impl Charter {
     /// Asks for access to an object, for the user who is [acted for](Self::acting_for). They need not be able to see
     /// it. The grant is to last `seconds` from the answer on, or to have no end. The reason stays in the log.
@@ -69,7 +56,9 @@ impl Charter {
     ) -> Result<AccessRequest, Error> {
         ObjectName::parse(object)?;
         require_seconds(seconds)?;
-        let body = NewRequest { object, access, seconds, reason };
+        let (role, permissions) = access.members()?;
+        let reason = reason.unwrap_or_default().to_owned();
+        let body = AccessRequestCreate { object: object.to_owned(), role, permissions, seconds, reason };
         self.send_for_access_request(post("/access-requests", &body)?).await
     }
 
@@ -112,7 +101,7 @@ impl Charter {
     /// Withdraws a pending request of the user who is [acted for](Self::acting_for).
     pub async fn withdraw_request(&self, id: impl Display) -> Result<AccessRequest, Error> {
         let path = path(&["access-requests", &id.to_string(), "withdraw"])?;
-        self.send_for_access_request(post(&path, &json!({}))?).await
+        self.send_for_access_request(post(&path, &serde_json::Map::new())?).await
     }
 
     async fn send_for_access_request(&self, request: Request) -> Result<AccessRequest, Error> {

@@ -1,6 +1,8 @@
 //! Checks the arguments of a call before anything is sent.
 
 use super::error::Error;
+use charter_events::{ExternalId, ObjectType};
+use std::{fmt::Display, str::FromStr};
 
 /// An object that was written as `type:id`.
 pub(super) struct ObjectName<'a> {
@@ -15,6 +17,10 @@ impl<'a> ObjectName<'a> {
         if object_type == "folder" { id.to_owned() } else { format!("{object_type}:{id}") }
     }
 
+    pub(super) fn typed(&self) -> Result<(ObjectType, ExternalId), Error> {
+        Ok((parsed("type", self.object_type)?, parsed("external_id", self.id)?))
+    }
+
     /// An id may contain colons.
     pub(super) fn parse(text: &'a str) -> Result<Self, Error> {
         match text.split_once(':') {
@@ -24,6 +30,25 @@ impl<'a> ObjectName<'a> {
             _ => Err(Error::invalid_argument(format!("`{text}` is no object: write `type:id`"))),
         }
     }
+}
+
+/// Converts the argument for a member of a request. It fails as the server would for that text.
+pub(super) fn parsed<T: FromStr<Err: Display>>(member: &str, text: &str) -> Result<T, Error> {
+    text.parse().map_err(|fault| Error::invalid_value(member, fault))
+}
+
+pub(super) fn optional<T: FromStr<Err: Display>>(
+    member: &str,
+    text: Option<&str>,
+) -> Result<Option<T>, Error> {
+    text.map(|text| parsed(member, text)).transpose()
+}
+
+pub(super) fn all_parsed<T: FromStr<Err: Display>>(
+    member: &str,
+    texts: &[impl AsRef<str>],
+) -> Result<Vec<T>, Error> {
+    texts.iter().map(|text| parsed(member, text.as_ref())).collect()
 }
 
 pub(super) fn require_user(user: &str) -> Result<(), Error> {

@@ -2,9 +2,8 @@
 
 use super::{arguments::path, changes::post, charter::Charter, error::Error};
 use crate::request::Request;
-use charter_api_types::{CatalogApplied, CatalogDocument};
+use charter_api_types::{CatalogApplied, CatalogDocument, CatalogFile};
 use reqwest::Method;
-use serde_json::json;
 
 impl Charter {
     /// Applies the text of the catalog file, in YAML or JSON, completely or not at all. Call this at each start. A file
@@ -25,7 +24,7 @@ impl Charter {
     }
 
     async fn send_catalog(&self, file: &str, query: &[(&str, String)]) -> Result<CatalogApplied, Error> {
-        let request = post("/catalog", &json!({"file": file}))?.query(query);
+        let request = post("/catalog", &CatalogFile { file: file.to_owned() })?.query(query);
         self.transport.send(request, self.acts_for.as_deref(), |_| true).await
     }
 }

@@ -1,20 +1,21 @@
 //! What an application changes: objects and sharing.
 
 use super::{
-    arguments::{ObjectName, path},
+    arguments::{ObjectName, all_parsed, optional, parsed, path},
     charter::Charter,
     error::Error,
 };
 use crate::request::Request;
-use charter_api_types::ItemResult;
-use charter_events::Timestamp;
+use charter_api_types::{
+    AccessItem, ChangeItem, ChangesRequest, ChangesResponse, GrantCreate, GuardingCheck, ItemResult,
+    MoveRequest, ObjectCreate, ObjectItem,
+};
+use charter_events::{PermissionKey, Timestamp};
 use reqwest::Method;
-use serde::{Deserialize, Serialize, de::DeserializeOwned};
-use serde_json::{Value, json};
+use serde::{Deserialize, Serialize};
 
 /// What a grant gives.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
-#[serde(rename_all = "snake_case")]
+#[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Access {
     /// The role with this slug or id.
     Role(String),
@@ -32,36 +33,40 @@ impl Access {
     pub fn permissions(keys: impl IntoIterator<Item = impl AsRef<str>>) -> Self {
         Self::Permissions(keys.into_iter().map(|key| key.as_ref().to_owned()).collect())
     }
+
+    /// Returns the members `role` and `permissions` of a request.
+    pub(super) fn members(&self) -> Result<(Option<String>, Option<Vec<PermissionKey>>), Error> {
+        Ok(match self {
+            Self::Role(role) => (Some(role.clone()), None),
+            Self::Permissions(keys) => (None, Some(all_parsed("permissions", keys)?)),
+        })
+    }
+
+    fn to_grant(&self, object: &str, subject: &str) -> Result<GrantCreate, Error> {
+        ObjectName::parse(object)?;
+        let (role, permissions) = self.members()?;
+        Ok(GrantCreate { role, permissions, ..GrantCreate::new(subject, object) })
+    }
 }
 
-#[derive(Serialize)]
-struct GrantItem<'a> {
-    subject: &'a str,
-    scope: &'a str,
-    #[serde(flatten)]
-    access: &'a Access,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    expires_at: Option<Timestamp>,
+/// What [`Charter::create`] may also be told.
+#[derive(Debug, Clone, Copy, Default)]
+#[must_use]
+pub struct CreateOptions<'a> {
+    name: Option<&'a str>,
+    creator_role: Option<&'a str>,
 }
 
-#[derive(Serialize)]
-struct Changes<'a, Item> {
-    changes: &'a [Item],
-    dry_run: bool,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    check: Option<Guard<'a>>,
-}
+impl<'a> CreateOptions<'a> {
+    /// Gives the object a display name, which stays in the log as plain text.
+    pub const fn name(self, name: &'a str) -> Self {
+        Self { name: Some(name), ..self }
+    }
 
-/// The application's own check, which takes the place of Charter's guards.
-#[derive(Serialize)]
-struct Guard<'a> {
-    permission: &'a str,
-    object: &'a str,
-}
-
-#[derive(Deserialize)]
-struct Results<Row> {
-    results: Vec<Row>,
+    /// Gives the user who is acted for this role on the object, in place of making them its owner.
+    pub const fn creator_role(self, role: &'a str) -> Self {
+        Self { creator_role: Some(role), ..self }
+    }
 }
 
 /// An object, a role or a user in a response.
@@ -71,26 +76,15 @@ struct Resource {
 }
 
 impl Charter {
-    /// Creates an object in a folder. A user who is acted for owns it. A name stays in the log as plain text.
-    pub async fn create(&self, object: &str, parent: &str, name: Option<&str>) -> Result<(), Error> {
-        let ObjectName { object_type, id } = ObjectName::parse(object)?;
+    /// Creates an object in a folder. A user who is acted for owns it.
+    pub async fn create(&self, object: &str, parent: &str, options: CreateOptions<'_>) -> Result<(), Error> {
+        let (object_type, external_id) = ObjectName::parse(object)?.typed()?;
         ObjectName::parse(parent)?;
-        let body = json!({"type": object_type, "external_id": id, "parent": parent, "name": name});
-        self.change(post("/objects", &body)?).await
-    }
-
-    /// Like [`Self::create`], but the user who is acted for gets a role on the object, in place of owning it.
-    pub async fn create_with_role(
-        &self,
-        object: &str,
-        parent: &str,
-        name: Option<&str>,
-        role: &str,
-    ) -> Result<(), Error> {
-        let ObjectName { object_type, id } = ObjectName::parse(object)?;
-        ObjectName::parse(parent)?;
-        let body = json!({"type": object_type, "external_id": id, "parent": parent, "name": name,
-                          "creator_role": role});
+        let mut body = ObjectCreate::new(object_type);
+        body.external_id = Some(external_id);
+        body.parent = Some(parent.to_owned());
+        body.name = optional("name", options.name)?;
+        body.creator_role = options.creator_role.map(str::to_owned);
         self.change(post("/objects", &body)?).await
     }
 
@@ -99,13 +93,13 @@ impl Charter {
         let ObjectName { object_type, id } = ObjectName::parse(object)?;
         ObjectName::parse(parent)?;
         let path = path(&["objects", object_type, id, "move"])?;
-        self.change(post(&path, &json!({"parent": parent}))?.if_match("*")).await
+        self.change(post(&path, &MoveRequest { parent: Some(parent.to_owned()) })?.if_match("*")).await
     }
 
     /// Deletes an object with its grants.
     pub async fn delete(&self, object: &str) -> Result<(), Error> {
-        let ObjectName { object_type, id } = ObjectName::parse(object)?;
-        self.apply_one(json!({"object": {"type": object_type, "external_id": id}, "remove": true})).await
+        let (object_type, external_id) = ObjectName::parse(object)?.typed()?;
+        self.apply_one(ChangeItem::removal(ObjectItem::new(object_type, external_id))).await
     }
 
     /// Allows a subject some access to an object, or changes the end of the same grant.
@@ -116,15 +110,12 @@ impl Charter {
         access: &Access,
         expires_at: Option<Timestamp>,
     ) -> Result<(), Error> {
-        ObjectName::parse(object)?;
-        self.apply_one(json!({"grant": GrantItem { subject, scope: object, access, expires_at }})).await
+        self.apply_one(GrantCreate { expires_at, ..access.to_grant(object, subject)? }.into()).await
     }
 
     /// Revokes the grant with exactly this access, if it exists.
     pub async fn unshare(&self, object: &str, subject: &str, access: &Access) -> Result<(), Error> {
-        ObjectName::parse(object)?;
-        let grant = GrantItem { subject, scope: object, access, expires_at: None };
-        self.apply_one(json!({"grant": grant, "remove": true})).await
+        self.apply_one(ChangeItem::removal(access.to_grant(object, subject)?)).await
     }
 
     /// Makes a role the only thing that is allowed to a subject on the object itself. An owner stays the owner.
@@ -136,26 +127,26 @@ impl Charter {
         expires_at: Option<Timestamp>,
     ) -> Result<(), Error> {
         ObjectName::parse(object)?;
-        let access = json!({"subject": subject, "scope": object, "role": role, "expires_at": expires_at});
-        self.apply_one(json!({"access": access})).await
+        let mut access = AccessItem::new(subject, object);
+        access.role = Some(role.to_owned());
+        access.expires_at = expires_at;
+        self.apply_one(access.into()).await
     }
 
     /// Revokes all that is allowed to a subject on the object itself. A user who is acted for leaves a share this way.
     pub async fn remove_access(&self, object: &str, subject: &str) -> Result<(), Error> {
         ObjectName::parse(object)?;
-        self.apply_one(json!({"access": {"subject": subject, "scope": object}, "remove": true})).await
+        self.apply_one(ChangeItem::removal(AccessItem::new(subject, object))).await
     }
 
-    /// States 1 to 1,000 items, all or none, and returns what became of each. An item is a
-    /// [`ChangeItem`](crate::types::ChangeItem), or any JSON that `POST /changes` takes, such as an object whose member
-    /// `ceiling` has [`CeilingTerms`](crate::types::CeilingTerms).
-    pub async fn apply(&self, changes: &[impl Serialize]) -> Result<Vec<ItemResult>, Error> {
-        self.send_changes(Changes { changes, dry_run: false, check: None }).await
+    /// States 1 to 1,000 items, all or none, and returns what became of each.
+    pub async fn apply(&self, changes: &[ChangeItem]) -> Result<Vec<ItemResult>, Error> {
+        self.send_changes(changes, false, None).await
     }
 
     /// Returns what [`Self::apply`] would do, and changes nothing.
-    pub async fn dry_run(&self, changes: &[impl Serialize]) -> Result<Vec<ItemResult>, Error> {
-        self.send_changes(Changes { changes, dry_run: true, check: None }).await
+    pub async fn dry_run(&self, changes: &[ChangeItem]) -> Result<Vec<ItemResult>, Error> {
+        self.send_changes(changes, true, None).await
     }
 
     /// Like [`Self::apply`], but only if the user who is acted for has a permission on an object. The items are then
@@ -164,10 +155,10 @@ impl Charter {
         &self,
         permission: impl AsRef<str>,
         object: &str,
-        changes: &[impl Serialize],
+        changes: &[ChangeItem],
     ) -> Result<Vec<ItemResult>, Error> {
         let check = Some(self.guard(permission.as_ref(), object)?);
-        self.send_changes(Changes { changes, dry_run: false, check }).await
+        self.send_changes(changes, false, check).await
     }
 
     /// Returns what [`Self::apply_guarded`] would do, and changes nothing.
@@ -175,18 +166,18 @@ impl Charter {
         &self,
         permission: impl AsRef<str>,
         object: &str,
-        changes: &[impl Serialize],
+        changes: &[ChangeItem],
     ) -> Result<Vec<ItemResult>, Error> {
         let check = Some(self.guard(permission.as_ref(), object)?);
-        self.send_changes(Changes { changes, dry_run: true, check }).await
+        self.send_changes(changes, true, check).await
     }
 
-    fn guard<'a>(&self, permission: &'a str, object: &'a str) -> Result<Guard<'a>, Error> {
+    fn guard(&self, permission: &str, object: &str) -> Result<GuardingCheck, Error> {
         if self.acts_for.is_none() {
             return Err(Error::invalid_argument("a guarded change needs a client that acts for a user"));
         }
         ObjectName::parse(object)?;
-        Ok(Guard { permission, object })
+        Ok(GuardingCheck { permission: parsed("check.permission", permission)?, object: object.to_owned() })
     }
 
     pub(super) async fn change(&self, request: Request) -> Result<(), Error> {
@@ -194,22 +185,21 @@ impl Charter {
         self.transport.send(request, self.acts_for.as_deref(), fits).await.map(drop)
     }
 
-    pub(super) async fn apply_one(&self, item: Value) -> Result<(), Error> {
+    pub(super) async fn apply_one(&self, item: ChangeItem) -> Result<(), Error> {
         self.apply(&[item]).await.map(drop)
     }
 
-    /// Like [`Self::apply`], for a caller that reads a member of the results which [`ItemResult`] lacks.
-    pub(super) async fn apply_as<Row: DeserializeOwned>(&self, changes: &[Value]) -> Result<Vec<Row>, Error> {
-        self.send_changes(Changes { changes, dry_run: false, check: None }).await
-    }
-
-    async fn send_changes<Row: DeserializeOwned>(
+    async fn send_changes(
         &self,
-        body: Changes<'_, impl Serialize>,
-    ) -> Result<Vec<Row>, Error> {
-        let count = body.changes.len();
+        changes: &[ChangeItem],
+        dry_run: bool,
+        check: Option<GuardingCheck>,
+    ) -> Result<Vec<ItemResult>, Error> {
+        let mut body = ChangesRequest::new(changes.to_vec());
+        body.dry_run = dry_run;
+        body.check = check;
         let request = post("/changes", &body)?;
-        let fits = |response: &Results<Row>| response.results.len() == count;
+        let fits = |response: &ChangesResponse| response.results.len() == changes.len();
         Ok(self.transport.send(request, self.acts_for.as_deref(), fits).await?.results)
     }
 }

@@ -1,10 +1,15 @@
 //! Has the server compare a container with the application's own database.
 
-use super::{arguments::ObjectName, charter::Charter, error::Error};
+use super::{
+    arguments::{ObjectName, all_parsed},
+    charter::Charter,
+    error::Error,
+};
 use crate::request::Request;
-use charter_api_types::ItemOutcome;
-use serde::{Deserialize, Serialize};
-use serde_json::{Value, json};
+use charter_api_types::{
+    ChangeItem, ComparedKind, ComparisonRequest, ComparisonResponse, ItemOutcome, MirrorDifference,
+    NotRepaired,
+};
 use std::time::Duration;
 
 /// The server takes 1,000 items in a page, but only 1 MiB.
@@ -17,7 +22,7 @@ const SPARE_SECONDS_DEFAULT: u32 = 10;
 pub struct CompareOptions<'a> {
     container: Option<&'a str>,
     types: &'a [&'a str],
-    kinds: &'a [&'a str],
+    kinds: &'a [ComparedKind],
     repairs: bool,
     allows_empty: bool,
     spare_seconds: Option<u32>,
@@ -34,8 +39,8 @@ impl<'a> CompareOptions<'a> {
         Self { types, ..self }
     }
 
-    /// Says the same of these kinds of item: `user`, `group`, `member`, `role`, `grant`, `ceiling` or `customer`.
-    pub const fn kinds(self, kinds: &'a [&'a str]) -> Self {
+    /// Says the same of these kinds of item.
+    pub const fn kinds(self, kinds: &'a [ComparedKind]) -> Self {
         Self { kinds, ..self }
     }
 
@@ -74,48 +79,16 @@ pub struct Difference {
     /// What a repair does: `Created`, `Changed` or `Removed`.
     pub outcome: ItemOutcome,
     /// The item of `POST /changes` that repairs the difference.
-    pub change: Value,
+    pub change: ChangeItem,
     /// The members of the item that differed.
     pub changed: Vec<String>,
     /// Why the difference stays, if the server refuses to repair it.
     pub not_repaired: Option<NotRepaired>,
 }
 
-/// Why the server leaves a difference as it is.
-#[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
-#[non_exhaustive]
-pub struct NotRepaired {
-    /// The stable code. `stale` means that the thing changed in Charter after the comparison began.
-    pub code: String,
-    /// The reason, as text for people.
-    pub detail: String,
-}
-
-#[derive(Deserialize)]
-struct Reply {
-    cursor: Option<String>,
-    receipt: Option<String>,
-    differences: Vec<ReportedDifference>,
-    #[serde(default)]
-    warnings: Vec<String>,
-    read_again_in_ms: Option<u32>,
-}
-
 /// A difference names a stated item by its index in the page, or else has an item of its own.
-#[derive(Deserialize)]
-struct ReportedDifference {
-    outcome: ItemOutcome,
-    item: Option<usize>,
-    change: Option<Value>,
-    #[serde(default)]
-    changed: Vec<String>,
-    not_repaired: Option<NotRepaired>,
-}
-
-impl ReportedDifference {
-    fn change_in<'a>(&'a self, page: &'a [Value]) -> Option<&'a Value> {
-        self.item.map_or(self.change.as_ref(), |index| page.get(index))
-    }
+fn change_of<'a>(difference: &'a MirrorDifference, page: &'a [ChangeItem]) -> Option<&'a ChangeItem> {
+    difference.item.map_or(difference.change.as_ref(), |index| page.get(index))
 }
 
 /// Takes the items that a container should hold, and sends them page by page.
@@ -124,7 +97,7 @@ pub struct Statement {
     charter: Charter,
     cursor: Option<String>,
     receipts: Vec<String>,
-    unsent: Vec<Value>,
+    unsent: Vec<ChangeItem>,
     found: Comparison,
     /// Set if the server has left something alone for a transaction that may still be open.
     read_again_in: Option<Duration>,
@@ -177,12 +150,10 @@ impl Charter {
 
 impl Statement {
     /// States an item as [`Charter::apply`] takes it. Add each item after the items that it names.
-    pub async fn add(&mut self, item: impl Serialize) -> Result<(), Error> {
+    pub async fn add(&mut self, item: impl Into<ChangeItem>) -> Result<(), Error> {
         self.require_whole()?;
-        let added = match serde_json::to_value(item) {
-            Ok(item) => self.push(item).await,
-            Err(error) => Err(Error::invalid_argument(error)),
-        };
+        self.unsent.push(item.into());
+        let added = if self.unsent.len() >= PAGE_ITEMS { self.send_page().await } else { Ok(()) };
         self.failure = added.clone().err();
         added
     }
@@ -199,10 +170,15 @@ impl Statement {
             read_again_in: None,
             failure: None,
         };
-        let body = json!({
-            "container": container, "types": types, "kinds": kinds, "dry_run": !repairs, "allow_empty": allows_empty,
-            "spare_seconds": spare_seconds.unwrap_or(SPARE_SECONDS_DEFAULT),
-        });
+        let body = ComparisonRequest {
+            container: container.map(str::to_owned),
+            types: Some(all_parsed("types", types)?),
+            kinds: Some(kinds.to_vec()),
+            dry_run: Some(!repairs),
+            allow_empty: Some(allows_empty),
+            spare_seconds: Some(spare_seconds.unwrap_or(SPARE_SECONDS_DEFAULT)),
+            ..ComparisonRequest::default()
+        };
         statement.exchange(&body, |reply| reply.cursor.is_some()).await?;
         Ok(statement)
     }
@@ -211,13 +187,12 @@ impl Statement {
         self.failure.clone().map_or(Ok(()), Err)
     }
 
-    async fn push(&mut self, item: Value) -> Result<(), Error> {
-        self.unsent.push(item);
-        if self.unsent.len() >= PAGE_ITEMS { self.send_page().await } else { Ok(()) }
+    fn continuation(&self) -> ComparisonRequest {
+        ComparisonRequest { cursor: self.cursor.clone(), ..ComparisonRequest::default() }
     }
 
     async fn send_page(&mut self) -> Result<(), Error> {
-        let body = json!({"cursor": self.cursor, "changes": self.unsent});
+        let body = ComparisonRequest { changes: Some(self.unsent.clone()), ..self.continuation() };
         self.exchange(&body, |reply| reply.cursor.is_some() && reply.receipt.is_some()).await
     }
 
@@ -227,23 +202,27 @@ impl Statement {
             self.send_page().await?;
         }
         while self.cursor.is_some() {
-            let body = json!({"cursor": self.cursor, "receipts": self.receipts});
+            let body = ComparisonRequest { receipts: Some(self.receipts.clone()), ..self.continuation() };
             self.exchange(&body, |_| true).await?;
         }
         Ok(())
     }
 
     /// Sends one request of the comparison, and takes over its reply. The unsent items stay until there is a reply.
-    async fn exchange(&mut self, body: &Value, is_whole: fn(&Reply) -> bool) -> Result<(), Error> {
+    async fn exchange(
+        &mut self,
+        body: &ComparisonRequest,
+        is_whole: fn(&ComparisonResponse) -> bool,
+    ) -> Result<(), Error> {
         let request = Request::question("/comparisons").json(body).map_err(Error::invalid_argument)?;
         let page = &self.unsent;
-        let fits = |reply: &Reply| {
-            is_whole(reply) && reply.differences.iter().all(|reported| reported.change_in(page).is_some())
+        let fits = |reply: &ComparisonResponse| {
+            is_whole(reply) && reply.differences.iter().all(|reported| change_of(reported, page).is_some())
         };
-        let reply: Reply = self.charter.transport.send(request, None, fits).await?;
+        let reply: ComparisonResponse = self.charter.transport.send(request, None, fits).await?;
         for reported in reply.differences {
-            let change = reported.change_in(page).cloned().unwrap_or_default();
-            let ReportedDifference { outcome, changed, not_repaired, .. } = reported;
+            let change = change_of(&reported, page).cloned().unwrap_or_default();
+            let MirrorDifference { outcome, changed, not_repaired, .. } = reported;
             self.found.differences.push(Difference { outcome, change, changed, not_repaired });
         }
         for warning in reply.warnings {
@@ -251,7 +230,7 @@ impl Statement {
                 self.found.warnings.push(warning);
             }
         }
-        let wait = reply.read_again_in_ms.map(|milliseconds| Duration::from_millis(milliseconds.into()));
+        let wait = reply.read_again_in_ms.map(Duration::from_millis);
         self.read_again_in = self.read_again_in.max(wait);
         self.cursor = reply.cursor;
         self.receipts.extend(reply.receipt);

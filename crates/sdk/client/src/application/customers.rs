@@ -1,75 +1,44 @@
 //! The customers of an application. Each is a home with the group `<key>/members`, and a ceiling that keeps others out.
 
 use super::{
-    arguments::{ObjectName, path, require_user},
+    arguments::{ObjectName, optional, path, require_user},
     charter::Charter,
     error::{Error, ErrorKind},
     lists::List,
 };
 use crate::request::Request;
-use charter_api_types::{AuditEntry, Group, HomeRemoval, ItemOutcome, Role};
+use charter_api_types::{
+    AuditEntry, ChangeItem, Customer, CustomerItem, Group, HomeRemoval, ItemOutcome, MemberItem, Role,
+};
 use reqwest::Method;
-use serde::{Deserialize, Serialize};
-use serde_json::json;
-use uuid::Uuid;
 
 /// A customer to create.
 #[derive(Debug, Clone, Copy)]
+#[must_use]
 pub struct NewCustomer<'a> {
-    /// The folder above the customer's folder, such as `folder:docs`.
-    pub parent: &'a str,
-    /// An existing user, who becomes the first member of a new customer.
-    pub administrator: &'a str,
-    /// The role that the administrator gets on the folder.
-    pub role: &'a str,
-    /// The display name of the folder. It stays in the log as plain text.
-    pub name: Option<&'a str>,
-}
-
-/// A customer in the list of [`Charter::customers`].
-#[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
-#[non_exhaustive]
-pub struct Customer {
-    /// Charter's id of the customer's container.
-    pub id: Uuid,
-    /// The type of that container, such as `folder`.
-    #[serde(rename = "type")]
-    pub container_type: String,
-    /// The customer's key in your application.
-    pub external_id: String,
-    /// The display name.
-    pub name: String,
-    /// Whether Charter keeps users from taking away the customer's last administrator.
-    #[serde(default)]
-    pub keep_administrator: bool,
-}
-
-#[derive(Serialize)]
-struct CustomerItem<'a> {
-    #[serde(rename = "type")]
-    container_type: &'a str,
-    external_id: &'a str,
     parent: &'a str,
     administrator: &'a str,
     role: &'a str,
-    #[serde(skip_serializing_if = "Option::is_none")]
     name: Option<&'a str>,
-    #[serde(skip_serializing_if = "Option::is_none")]
     keep_administrator: Option<bool>,
 }
 
-/// What became of the item that removes a member.
-#[derive(Deserialize)]
-struct MemberRemoval {
-    outcome: ItemOutcome,
-    #[serde(default)]
-    unfinished: bool,
-}
+impl<'a> NewCustomer<'a> {
+    /// Describes a customer below a folder such as `folder:docs`. The administrator is an existing user, who becomes
+    /// the first member of a new customer, and gets the role on the customer's folder.
+    pub const fn new(parent: &'a str, administrator: &'a str, role: &'a str) -> Self {
+        Self { parent, administrator, role, name: None, keep_administrator: None }
+    }
 
-impl MemberRemoval {
-    /// The result of a repeated request does not say whether the first attempt finished the clean-up.
-    fn may_be_unfinished(&self) -> bool {
-        self.unfinished || self.outcome == ItemOutcome::Repeated
+    /// Gives the folder a display name, which stays in the log as plain text.
+    pub const fn name(self, name: &'a str) -> Self {
+        Self { name: Some(name), ..self }
+    }
+
+    /// Makes a user's change fail with `last_administrator` if it would take away the customer's last permanent holder
+    /// of `core.grant.manage`.
+    pub const fn keep_administrator(self) -> Self {
+        Self { keep_administrator: Some(true), ..self }
     }
 }
 
@@ -93,39 +62,20 @@ impl Charter {
     /// Makes `folder:<key>` a home that only the group `<key>/members` can enter. It is safe to repeat. It fails with
     /// `name_taken` if a container with this key is not that customer.
     pub async fn create_customer(&self, key: &str, customer: NewCustomer<'_>) -> Result<(), Error> {
-        self.state_customer(key, customer, None).await
+        ObjectName::parse(customer.parent)?;
+        let mut item = self.customer_item(key)?;
+        item.parent = Some(customer.parent.to_owned());
+        item.administrator = Some(customer.administrator.to_owned());
+        item.role = Some(customer.role.to_owned());
+        item.name = optional("name", customer.name)?;
+        item.keep_administrator = customer.keep_administrator;
+        self.apply_one(item.into()).await
     }
 
-    /// Like [`Self::create_customer`]. From then on, a user's change fails with `last_administrator` if it would take
-    /// away the customer's last permanent holder of `core.grant.manage`.
-    pub async fn create_customer_keeping_administrator(
-        &self,
-        key: &str,
-        customer: NewCustomer<'_>,
-    ) -> Result<(), Error> {
-        self.state_customer(key, customer, Some(true)).await
-    }
-
-    async fn state_customer(
-        &self,
-        key: &str,
-        customer: NewCustomer<'_>,
-        keep_administrator: Option<bool>,
-    ) -> Result<(), Error> {
-        let NewCustomer { parent, administrator, role, name } = customer;
+    fn customer_item(&self, key: &str) -> Result<CustomerItem, Error> {
         path(&[key])?;
-        ObjectName::parse(parent)?;
-        let container_type = &*self.customer_type;
-        let item = CustomerItem {
-            container_type,
-            external_id: key,
-            parent,
-            administrator,
-            role,
-            name,
-            keep_administrator,
-        };
-        self.apply_one(json!({"customer": item})).await
+        let (object_type, external_id) = ObjectName { object_type: &self.customer_type, id: key }.typed()?;
+        Ok(CustomerItem::new(object_type, external_id))
     }
 
     /// Ends a user's access to a customer. Then the application revokes their shares there, and gives their objects to
@@ -133,12 +83,14 @@ impl Charter {
     pub async fn remove_member(&self, customer: &str, user: &str, heir: &str) -> Result<(), Error> {
         require_user(user)?;
         require_user(heir)?;
-        let member = json!({"customer": self.home(customer)?, "user": user, "heir": heir});
-        let changes = [json!({"member": member, "remove": true})];
+        let mut member = MemberItem::of_customer(self.home(customer)?, user);
+        member.heir = Some(heir.to_owned());
+        let changes = [ChangeItem::removal(member)];
         let application = Self { acts_for: None, ..self.clone() };
-        let mut results: Vec<MemberRemoval> = self.apply_as(&changes).await?;
-        while results.iter().any(MemberRemoval::may_be_unfinished) {
-            results = application.apply_as(&changes).await?;
+        let mut results = self.apply(&changes).await?;
+        // The result of a repeated request does not say whether the first attempt finished the clean-up.
+        while results.iter().any(|result| result.unfinished || result.outcome == ItemOutcome::Repeated) {
+            results = application.apply(&changes).await?;
         }
         Ok(())
     }
@@ -160,8 +112,7 @@ impl Charter {
     pub async fn remove_customer(&self, key: &str) -> Result<(), Error> {
         while let Some(step) = self.preview_customer_removal(key).await? {
             if !step.more {
-                let customer = json!({"type": &*self.customer_type, "external_id": key});
-                return self.apply_one(json!({"customer": customer, "remove": true})).await;
+                return self.apply_one(ChangeItem::removal(self.customer_item(key)?)).await;
             }
             self.apply(&step.changes).await?;
         }

@@ -107,6 +107,12 @@ impl Error {
         Self::own(ErrorKind::Invalid, "invalid_argument", detail.to_string())
     }
 
+    pub(super) fn invalid_value(member: &str, detail: impl fmt::Display) -> Self {
+        let mut error = Self::own(ErrorKind::Invalid, "invalid_value", detail.to_string());
+        error.problem.field = Some(member.to_owned());
+        error
+    }
+
     pub(super) fn unreachable(detail: impl fmt::Display) -> Self {
         Self::own(ErrorKind::Unavailable, "unreachable", detail.to_string())
     }

@@ -1,13 +1,12 @@
 //! Why a user has a permission or lacks it.
 
 use super::{
-    arguments::{ObjectName, require_user},
+    arguments::{ObjectName, parsed, require_user},
     charter::Charter,
     error::Error,
     questions::question,
 };
-use charter_api_types::{EffectiveResponse, Explanation};
-use serde_json::json;
+use charter_api_types::{CheckRequest, EffectiveRequest, EffectiveResponse, Explanation};
 
 impl Charter {
     /// Returns a decision with the grants behind it, as far as the user who is acted for may see them.
@@ -35,7 +34,10 @@ impl Charter {
     pub async fn effective(&self, user: &str, object: &str) -> Result<EffectiveResponse, Error> {
         require_user(user)?;
         ObjectName::parse(object)?;
-        let request = question("/effective", &json!({"user": user, "object": object}))?;
+        let request = question(
+            "/effective",
+            &EffectiveRequest { user: Some(user.to_owned()), object: Some(object.to_owned()) },
+        )?;
         self.transport.send(request, self.acts_for.as_deref(), |_| true).await
     }
 
@@ -49,7 +51,10 @@ impl Charter {
         require_user(user)?;
         ObjectName::parse(object)?;
         parent.map(ObjectName::parse).transpose()?;
-        let body = json!({"user": user, "permission": permission, "object": object, "parent": parent});
+        let mut body = CheckRequest::new(parsed("permission", permission)?);
+        body.user = Some(user.to_owned());
+        body.object = Some(object.to_owned());
+        body.parent = parent.map(str::to_owned);
         self.transport.send(question("/explain", &body)?, self.acts_for.as_deref(), |_| true).await
     }
 }

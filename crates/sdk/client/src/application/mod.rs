@@ -2,14 +2,14 @@
 //! surface of the SDKs for other languages.
 //!
 //! ```no_run
-//! use charter_client::application::{Access, Charter};
+//! use charter_client::application::{Access, Charter, CreateOptions};
 //!
 //! # async fn example() -> Result<(), Box<dyn std::error::Error>> {
 //! let token = std::env::var("CHARTER_TOKEN")?;
 //! let charter = Charter::builder("https://charter.example.org", token).build()?;
 //!
 //! let alice = charter.acting_for("alice")?;
-//! alice.create("doc:42", "folder:docs", None).await?;
+//! alice.create("doc:42", "folder:docs", CreateOptions::default()).await?;
 //! alice.share("doc:42", "user:bob", &Access::permissions(["docs.doc.read"]), None).await?;
 //!
 //! // An outage is an error, and never an answer.
@@ -44,15 +44,17 @@ mod transport;
 mod users;
 
 pub use access_requests::{AccessRequests, RequestView};
-pub use changes::Access;
+pub use changes::{Access, CreateOptions};
 pub use charter::{Charter, CharterBuilder};
+pub use charter_api_types::{Customer, NotRepaired};
 pub use charter_events::Timestamp;
-pub use comparisons::{CompareOptions, Comparison, Difference, NotRepaired, Statement};
-pub use customers::{Customer, NewCustomer};
+pub use comparisons::{CompareOptions, Comparison, Difference, Statement};
+pub use customers::NewCustomer;
 pub use error::{Error, ErrorKind};
 pub use feed::{Feed, FeedOptions, FeedPage};
 pub use grants::Grants;
 pub use lists::List;
 pub use questions::{Check, Filter};
+pub use roles::RoleOptions;
 pub use sql::{Condition, PositionalCondition, Table};
 pub use sql_columns::{Column, Dialect};

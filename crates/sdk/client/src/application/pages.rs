@@ -1,13 +1,13 @@
 //! A list of the API, read page by page.
 
-use super::{charter::Charter, error::Error, questions::question};
+use super::{arguments::parsed, charter::Charter, error::Error, questions::question};
 use crate::request::Request;
+use charter_api_types::WhoCanRequest;
 use reqwest::Method;
 use serde::{Deserialize, de::DeserializeOwned};
-use serde_json::json;
 use std::collections::VecDeque;
 
-const PAGE_ROWS: usize = 500;
+const PAGE_ROWS: u16 = 500;
 
 #[derive(Deserialize)]
 struct Page<Row> {
@@ -31,8 +31,12 @@ impl Source {
             (Self::Query(first), None) => Ok(first.clone()),
             (Self::Query(first), Some(cursor)) => Ok(first.clone().query(&[("cursor", cursor.to_owned())])),
             (Self::WhoCan { permission, object }, cursor) => {
-                let body =
-                    json!({"permission": permission, "object": object, "limit": PAGE_ROWS, "cursor": cursor});
+                let body = WhoCanRequest {
+                    permission: parsed("permission", permission)?,
+                    object: Some(object.clone()),
+                    limit: Some(PAGE_ROWS),
+                    cursor: cursor.map(str::to_owned),
+                };
                 question("/who-can", &body)
             }
         }

@@ -1,14 +1,14 @@
 //! What an application asks: checks, and filters for its lists.
 
 use super::{
-    arguments::{ObjectName, require_user},
+    arguments::{ObjectName, parsed, require_user},
     charter::Charter,
     error::Error,
 };
 use crate::request::Request;
+use charter_api_types::{CheckBatchRequest, CheckItem, FilterRequest, ShortCheckBatchResponse};
 use charter_events::{Timestamp, names::FOLDER};
 use serde::{Deserialize, Serialize};
-use serde_json::{Value, json};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The most checks of one request.
@@ -70,14 +70,12 @@ impl Filter {
 }
 
 /// One check of [`Charter::check_each`].
-#[derive(Debug, Clone, Copy, Serialize)]
+#[derive(Debug, Clone, Copy)]
 #[must_use]
 pub struct Check<'a> {
     permission: &'a str,
     object: &'a str,
-    #[serde(skip_serializing_if = "Option::is_none")]
     parent: Option<&'a str>,
-    #[serde(skip)]
     is_private: bool,
 }
 
@@ -97,11 +95,15 @@ impl<'a> Check<'a> {
     pub const fn private(self, is_private: bool) -> Self {
         Self { parent: if is_private { None } else { self.parent }, is_private, ..self }
     }
-}
 
-#[derive(Deserialize)]
-struct Answers {
-    allowed: Vec<bool>,
+    fn to_item(self) -> Result<CheckItem, Error> {
+        ObjectName::parse(self.object)?;
+        self.parent.map(ObjectName::parse).transpose()?;
+        let mut item = CheckItem::new(parsed("permission", self.permission)?);
+        item.object = Some(self.object.to_owned());
+        item.parent = self.parent.map(str::to_owned);
+        Ok(item)
+    }
 }
 
 impl Charter {
@@ -164,14 +166,13 @@ impl Charter {
     /// Like [`Self::can_each`], for checks that may name a parent.
     pub async fn check_each(&self, user: &str, checks: &[Check<'_>]) -> Result<Vec<bool>, Error> {
         require_user(user)?;
-        for check in checks {
-            ObjectName::parse(check.object)?;
-            check.parent.map(ObjectName::parse).transpose()?;
-        }
-        let mut allowed = Vec::with_capacity(checks.len());
-        for batch in checks.chunks(BATCH_CHECKS_MAX) {
-            let body = json!({"user": user, "checks": batch, "deny_unknown_objects": true});
-            let fits = |answers: &Answers| answers.allowed.len() == batch.len();
+        let items = checks.iter().map(|check| check.to_item()).collect::<Result<Vec<_>, _>>()?;
+        let mut allowed = Vec::with_capacity(items.len());
+        for batch in items.chunks(BATCH_CHECKS_MAX) {
+            let mut body = CheckBatchRequest::new(batch.to_vec());
+            body.user = Some(user.to_owned());
+            body.deny_unknown_objects = true;
+            let fits = |answers: &ShortCheckBatchResponse| answers.allowed.len() == batch.len();
             allowed.extend(
                 self.transport.send(question("/check/batch/short", &body)?, None, fits).await?.allowed,
             );
@@ -189,9 +190,7 @@ impl Charter {
         object_type: impl AsRef<str>,
         within: Option<&str>,
     ) -> Result<Filter, Error> {
-        require_user(user)?;
-        within.map(ObjectName::parse).transpose()?;
-        let body = json!({"user": user, "permission": permission.as_ref(), "type": object_type.as_ref(), "within": within});
+        let body = filter_request(user, permission.as_ref(), object_type.as_ref(), within)?;
         self.transport.send(question("/filter", &body)?, None, |_| true).await
     }
 
@@ -205,17 +204,27 @@ impl Charter {
         within: Option<&str>,
         parent_types: &[&str],
     ) -> Result<Filter, Error> {
-        require_user(user)?;
-        within.map(ObjectName::parse).transpose()?;
-        let body = json!({
-            "user": user, "permission": permission.as_ref(), "type": object_type.as_ref(), "within": within,
-            "parent_types": parent_types,
-        });
+        let mut body = filter_request(user, permission.as_ref(), object_type.as_ref(), within)?;
+        body.parent_types = Some(parent_types.iter().map(ToString::to_string).collect());
         let filter: Filter = self.transport.send(question("/filter", &body)?, None, |_| true).await?;
-        Ok(Filter { parent_types: Some(parent_types.iter().map(ToString::to_string).collect()), ..filter })
+        Ok(Filter { parent_types: body.parent_types, ..filter })
     }
 }
 
-pub(super) fn question(path: &str, body: &Value) -> Result<Request, Error> {
+fn filter_request(
+    user: &str,
+    permission: &str,
+    object_type: &str,
+    within: Option<&str>,
+) -> Result<FilterRequest, Error> {
+    require_user(user)?;
+    within.map(ObjectName::parse).transpose()?;
+    let mut request = FilterRequest::new(parsed("permission", permission)?, object_type);
+    request.user = Some(user.to_owned());
+    request.within = within.map(str::to_owned);
+    Ok(request)
+}
+
+pub(super) fn question(path: &str, body: &impl Serialize) -> Result<Request, Error> {
     Request::question(path).json(body).map_err(Error::invalid_argument)
 }

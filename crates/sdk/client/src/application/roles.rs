@@ -1,60 +1,46 @@
 //! The roles that an application states in its code.
 
-use super::{arguments::path, charter::Charter, error::Error};
-use serde::Serialize;
-use serde_json::json;
+use super::{
+    arguments::{all_parsed, optional, path},
+    charter::Charter,
+    error::Error,
+};
+use charter_api_types::RoleItem;
 
-#[derive(Serialize)]
-struct RoleItem<'a> {
-    slug: &'a str,
-    permissions: Vec<&'a str>,
-    #[serde(skip_serializing_if = "Option::is_none")]
+/// What [`Charter::put_role`] may also be told.
+#[derive(Debug, Clone, Copy, Default)]
+#[must_use]
+pub struct RoleOptions<'a> {
     name: Option<&'a str>,
-    #[serde(skip_serializing_if = "Option::is_none")]
     revision: Option<u32>,
 }
 
-impl<'a> RoleItem<'a> {
-    fn new(slug: &'a str, permissions: &'a [impl AsRef<str>]) -> Self {
-        Self {
-            slug,
-            permissions: permissions.iter().map(AsRef::as_ref).collect(),
-            name: None,
-            revision: None,
-        }
+impl<'a> RoleOptions<'a> {
+    /// States the role's display name.
+    pub const fn name(self, name: &'a str) -> Self {
+        Self { name: Some(name), ..self }
+    }
+
+    /// Lets the call do nothing once the application has stated a higher revision. So a process of an earlier revision
+    /// that starts late takes no permission away.
+    pub const fn revision(self, revision: u32) -> Self {
+        Self { revision: Some(revision), ..self }
     }
 }
 
 impl Charter {
     /// Makes a role for objects have these permissions, whether or not it exists.
-    pub async fn put_role(&self, slug: &str, permissions: &[impl AsRef<str>]) -> Result<(), Error> {
-        self.state_role(RoleItem::new(slug, permissions)).await
-    }
-
-    /// Like [`Self::put_role`], but does nothing once the application has stated a higher revision. So a process of an
-    /// earlier revision that starts late takes no permission away.
-    pub async fn put_role_at(
-        &self,
-        revision: u32,
-        slug: &str,
-        permissions: &[impl AsRef<str>],
-    ) -> Result<(), Error> {
-        self.state_role(RoleItem { revision: Some(revision), ..RoleItem::new(slug, permissions) }).await
-    }
-
-    /// Like [`Self::put_role`] or, with a revision, [`Self::put_role_at`]. It also states the role's display name.
-    pub async fn put_named_role(
+    pub async fn put_role(
         &self,
         slug: &str,
-        name: &str,
         permissions: &[impl AsRef<str>],
-        revision: Option<u32>,
+        options: RoleOptions<'_>,
     ) -> Result<(), Error> {
-        self.state_role(RoleItem { name: Some(name), revision, ..RoleItem::new(slug, permissions) }).await
-    }
-
-    async fn state_role(&self, role: RoleItem<'_>) -> Result<(), Error> {
-        path(&[role.slug])?;
-        self.apply_one(json!({"role": role})).await
+        path(&[slug])?;
+        let mut role = RoleItem::new(slug);
+        role.permissions = Some(all_parsed("permissions", permissions)?);
+        role.name = optional("name", options.name)?;
+        role.revision = options.revision;
+        self.apply_one(role.into()).await
     }
 }

@@ -1,13 +1,13 @@
 //! Suspending, restoring and deleting the users of an application.
 
 use super::{
-    arguments::{path, require_user},
+    arguments::{parsed, path, require_user},
     charter::Charter,
     error::Error,
 };
 use crate::request::Request;
+use charter_api_types::{ChangeItem, UserItem};
 use reqwest::Method;
-use serde_json::json;
 
 impl Charter {
     /// Denies a user everything, until they are restored. They keep their objects, shares and groups.
@@ -23,8 +23,9 @@ impl Charter {
     /// Erases the user with this external id for good. Their objects go to the heir or, without one, are deleted.
     pub async fn delete_user(&self, external_id: &str, heir: Option<&str>) -> Result<(), Error> {
         require_user(external_id)?;
-        let objects = heir.map_or_else(|| "delete".to_owned(), |heir| format!("user:{heir}"));
-        let user = json!({"external_id": external_id, "objects": objects, "erase": true});
-        self.apply_one(json!({"user": user, "remove": true})).await
+        let mut user = UserItem::new(parsed("external_id", external_id)?);
+        user.objects = Some(heir.map_or_else(|| "delete".to_owned(), |heir| format!("user:{heir}")));
+        user.erase = true;
+        self.apply_one(ChangeItem::removal(user)).await
     }
 }

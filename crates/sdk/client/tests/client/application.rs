@@ -5,17 +5,16 @@ use charter_client::{BuildError, application::Charter};
 use serde_json::json;
 
 async fn example(url: &str, token: &str) -> Result<(), Box<dyn std::error::Error>> {
-    use charter_client::application::{Access, Charter, ErrorKind};
-    use serde_json::json;
+    use charter_client::application::{Access, Charter, CreateOptions, ErrorKind};
+    use charter_client::types::UserItem;
 
     let charter = Charter::builder(url, token).build()?;
-    let users = ["alice", "bob"].map(|id| json!({"user": {"external_id": id}}));
-    charter.apply(&users).await?;
+    charter.apply(&[UserItem::new("alice".parse()?).into(), UserItem::new("bob".parse()?).into()]).await?;
     charter.share("folder:docs", "user:alice", &Access::permissions(["docs.doc.create"]), None).await?;
 
     // Charter's guards judge Alice, who owns what she creates.
     let alice = charter.acting_for("alice")?;
-    alice.create("doc:42", "folder:docs", None).await?;
+    alice.create("doc:42", "folder:docs", CreateOptions::default()).await?;
     alice.share("doc:42", "user:bob", &Access::permissions(["docs.doc.read"]), None).await?;
 
     assert!(charter.can("bob", "docs.doc.read", "doc:42").await?);

@@ -24,8 +24,8 @@ async fn customer_of_a_container_type_reaches_its_unregistered_rows_until_it_is_
     let planned = charter.dry_run_catalog(FILE).await.unwrap();
     assert_eq!(charter.apply_catalog(FILE).await.unwrap().changes, planned.changes);
     assert_eq!(charter.catalog("docs").await.unwrap().roles.len(), 1);
-    charter.apply(&[json!({"user": {"external_id": "alice"}})]).await.unwrap();
-    let customer = NewCustomer { parent: "folder:docs", administrator: "alice", role: "member", name: None };
+    charter.apply(&[crate::server::item(json!({"user": {"external_id": "alice"}}))]).await.unwrap();
+    let customer = NewCustomer::new("folder:docs", "alice", "member");
     charter.create_customer("7", customer).await.unwrap();
 
     assert!(charter.can_in("alice", READ, "doc:1", "team:7").await.unwrap());
@@ -74,10 +74,10 @@ fn filter_that_does_not_fit_the_table_is_refused() {
 #[test]
 fn struct_literals_of_earlier_programs_compile_and_send_no_new_member() {
     let key = || READ.parse::<PermissionKey>().unwrap();
-    let check = CheckRequest { user: None, permission: key(), object: None };
-    let checks = vec![CheckItem { permission: key(), object: None }];
-    let batch = CheckBatchRequest { user: None, checks, deny_unknown_objects: false };
-    let filter = FilterRequest { user: None, permission: key(), object_type: "doc".to_owned(), within: None };
+    let check = CheckRequest::new(key());
+    let checks = vec![CheckItem::new(key())];
+    let batch = CheckBatchRequest::new(checks);
+    let filter = FilterRequest::new(key(), "doc");
 
     assert_eq!(json!(check), json!({"permission": READ}));
     assert_eq!(json!(batch), json!({"checks": [{"permission": READ}]}));

@@ -1,26 +1,29 @@
 //! Customers and comparisons, as far as the cases that all SDKs share can't express them.
 
-use crate::{application::create_integration, server::Server};
-use charter_client::application::{Charter, CompareOptions, Error, NewCustomer};
-use serde_json::{Value, json};
-use std::{
-    collections::BTreeMap,
-    sync::atomic::{AtomicUsize, Ordering},
+use crate::{
+    application::create_integration,
+    server::{Server, item},
 };
+use charter_client::{
+    application::{Charter, CompareOptions, CreateOptions, Error, NewCustomer, RoleOptions},
+    types::{ChangeItem, GroupItem},
+};
+use serde_json::json;
+use std::sync::atomic::{AtomicUsize, Ordering};
 
 async fn example(charter: &Charter) -> Result<(), Box<dyn std::error::Error>> {
-    use charter_client::application::{CompareOptions, Error, NewCustomer};
+    use charter_client::application::{CompareOptions, Error, NewCustomer, RoleOptions};
+    use charter_client::types::{ComparedKind, MemberItem};
 
-    charter.put_role("admin", &["docs.*", "core.grant.manage"]).await?;
-    let acme = NewCustomer { parent: "folder:docs", administrator: "alice", role: "admin", name: None };
-    charter.create_customer("acme", acme).await?;
+    charter.put_role("admin", &["docs.*", "core.grant.manage"], RoleOptions::default()).await?;
+    charter.create_customer("acme", NewCustomer::new("folder:docs", "alice", "admin")).await?;
 
-    let options = CompareOptions::default().container("folder:acme").kinds(&["member"]);
+    let options = CompareOptions::default().container("folder:acme").kinds(&[ComparedKind::Member]);
     let comparison = charter
         .repair(options, async |statement| {
             // Query your database here, and not before the call.
             for user in ["alice", "bob"] {
-                statement.add(json!({"member": {"customer": "folder:acme", "user": user}})).await?;
+                statement.add(MemberItem::of_customer("folder:acme", user)).await?;
             }
             Ok::<(), Error>(())
         })
@@ -31,12 +34,12 @@ async fn example(charter: &Charter) -> Result<(), Box<dyn std::error::Error>> {
 
 async fn client_with_users(server: &Server) -> Charter {
     let charter = Charter::builder(&server.url, create_integration(server).await).build().unwrap();
-    charter.apply(&["alice", "bob"].map(|id| json!({"user": {"external_id": id}}))).await.unwrap();
+    charter.apply(&["alice", "bob"].map(|id| item(json!({"user": {"external_id": id}})))).await.unwrap();
     charter
 }
 
-fn document(id: usize) -> Value {
-    json!({"object": {"type": "doc", "external_id": id.to_string(), "parent": "folder:docs"}})
+fn document(id: usize) -> ChangeItem {
+    item(json!({"object": {"type": "doc", "external_id": id.to_string(), "parent": "folder:docs"}}))
 }
 
 #[tokio::test]
@@ -61,15 +64,15 @@ async fn repair_reads_again_and_leaves_the_private_row_of_an_open_transaction() 
     let server = Server::start().await;
     let charter = client_with_users(&server).await;
     let mut private = document(2);
-    private["object"]["inherits"] = json!(false);
-    charter.apply(&[private.clone()]).await.unwrap();
+    private.object.as_mut().unwrap().inherits = Some(false);
+    charter.apply(std::slice::from_ref(&private)).await.unwrap();
     let reads = AtomicUsize::new(0);
 
     let options = CompareOptions::default().types(&["doc"]).spare_seconds(3);
     let comparison = charter.repair(options, async |statement| {
         statement.add(document(1)).await?;
         let is_committed = reads.fetch_add(1, Ordering::Relaxed) > 0;
-        if is_committed { statement.add(&private).await } else { Ok(()) }
+        if is_committed { statement.add(private.clone()).await } else { Ok(()) }
     });
 
     let differences = comparison.await.unwrap().differences;
@@ -87,13 +90,18 @@ async fn ignored_error_of_a_statement_removes_nothing() {
     let compared = charter
         .compare(options, async |statement| {
             statement.add(document(1)).await?;
-            let without_json = BTreeMap::from([([2], 2)]);
-            assert!(statement.add(without_json).await.is_err());
+            // The server refuses the page that has an item of no kind.
+            statement.add(ChangeItem::default()).await?;
+            let mut refused = false;
+            for _ in 0..500 {
+                refused |= statement.add(GroupItem::new("team".parse().unwrap())).await.is_err();
+            }
+            assert!(refused);
             Ok::<(), Error>(())
         })
         .await;
 
-    assert_eq!(compared.unwrap_err().code(), "invalid_argument");
+    assert_eq!(compared.unwrap_err().code(), "invalid_value");
     let mut documents = charter.objects("doc");
     for id in ["1", "2"] {
         assert_eq!(documents.try_next().await.unwrap().unwrap().external_id, id);
@@ -104,10 +112,13 @@ async fn ignored_error_of_a_statement_removes_nothing() {
 async fn last_administrator_stays_if_the_customer_asks_for_it() {
     let server = Server::start().await;
     let charter = client_with_users(&server).await;
-    charter.put_named_role("admin", "Owner", &["docs.*", "core.grant.manage"], None).await.unwrap();
-    let customer = NewCustomer { parent: "folder:docs", administrator: "alice", role: "admin", name: None };
-    charter.create_customer_keeping_administrator("acme", customer).await.unwrap();
-    charter.apply(&[json!({"member": {"customer": "folder:acme", "user": "bob"}})]).await.unwrap();
+    charter
+        .put_role("admin", &["docs.*", "core.grant.manage"], RoleOptions::default().name("Owner"))
+        .await
+        .unwrap();
+    let customer = NewCustomer::new("folder:docs", "alice", "admin");
+    charter.create_customer("acme", customer.keep_administrator()).await.unwrap();
+    charter.apply(&[item(json!({"member": {"customer": "folder:acme", "user": "bob"}}))]).await.unwrap();
 
     let left = charter.acting_for("alice").unwrap().remove_member("acme", "alice", "bob").await;
 
@@ -120,14 +131,14 @@ async fn last_administrator_stays_if_the_customer_asks_for_it() {
 async fn customer_is_created_left_and_removed() {
     let server = Server::start().await;
     let charter = Charter::builder(&server.url, create_integration(&server).await).build().unwrap();
-    charter.apply(&[json!({"user": {"external_id": "alice"}})]).await.unwrap();
-    charter.put_role("admin", &["docs.*"]).await.unwrap();
-    let customer = NewCustomer { parent: "folder:docs", administrator: "alice", role: "admin", name: None };
+    charter.apply(&[item(json!({"user": {"external_id": "alice"}}))]).await.unwrap();
+    charter.put_role("admin", &["docs.*"], RoleOptions::default()).await.unwrap();
+    let customer = NewCustomer::new("folder:docs", "alice", "admin");
     charter.create_customer("acme", customer).await.unwrap();
     charter
         .acting_for("alice")
         .unwrap()
-        .create_with_role("doc:1", "folder:acme", None, "admin")
+        .create("doc:1", "folder:acme", CreateOptions::default().creator_role("admin"))
         .await
         .unwrap();
 

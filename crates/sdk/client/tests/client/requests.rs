@@ -13,16 +13,17 @@ async fn checks_follow_a_grant() {
     let server = Server::start().await;
     server.create("/users", json!({"username": "bob", "kind": "service"})).await;
     let user = Some("bob".to_owned());
-    let request =
-        CheckRequest { user: user.clone(), permission: "core.user.read".parse().unwrap(), object: None };
+    let mut request = CheckRequest::new("core.user.read".parse().unwrap());
+    request.user.clone_from(&user);
     assert!(!server.admin.check(&request).await.unwrap().allowed);
 
     let grant = json!({"subject": "user:bob", "permissions": ["core.user.read"], "scope": "global"});
     server.create("/grants", grant).await;
     assert!(server.admin.check(&request).await.unwrap().allowed);
-    let item = |key: &str| CheckItem { permission: key.parse().unwrap(), object: None };
+    let item = |key: &str| CheckItem::new(key.parse().unwrap());
     let checks = vec![item("core.group.read"), item("core.user.read")];
-    let batch = CheckBatchRequest { user, checks, deny_unknown_objects: false };
+    let mut batch = CheckBatchRequest::new(checks);
+    batch.user = user;
     let results = server.admin.check_batch(&batch).await.unwrap().results;
     assert_eq!(results.iter().map(|decision| decision.allowed).collect::<Vec<_>>(), [false, true]);
 }
@@ -34,12 +35,8 @@ async fn filter_follows_a_grant() {
     server.create("/objects", json!({"type": "folder", "name": "Europe", "external_id": "eu"})).await;
     let grant = json!({"subject": "user:bob", "permissions": ["core.folder.read"], "scope": "folder:eu"});
     server.create("/grants", grant).await;
-    let request = FilterRequest {
-        user: Some("bob".to_owned()),
-        permission: "core.folder.read".parse().unwrap(),
-        object_type: "folder".to_owned(),
-        within: None,
-    };
+    let mut request = FilterRequest::new("core.folder.read".parse().unwrap(), "folder");
+    request.user = Some("bob".to_owned());
 
     let filter = server.admin.filter(&request).await.unwrap();
 

@@ -42,3 +42,8 @@ impl Server {
         self.admin.post(path, &body).await.unwrap()
     }
 }
+
+/// Reads an item of `POST /changes`.
+pub(crate) fn item(json: serde_json::Value) -> charter_client::types::ChangeItem {
+    serde_json::from_value(json).unwrap()
+}

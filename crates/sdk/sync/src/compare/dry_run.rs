@@ -1,12 +1,13 @@
 //! Has the server find the differences, without repairing them yet.
 
 use crate::{
-    api::{Reply, Statement},
+    api::Statement,
     error::Error,
     item::Item,
     report::{NAME_REPLACED, Outcome},
     tables::{INVALID_ROW, InvalidRows},
 };
+use charter_client::types::ComparisonResponse;
 use std::collections::BTreeSet;
 
 /// The server takes 1,000 items in a page.
@@ -45,14 +46,18 @@ pub(super) struct Found {
 
 impl Found {
     pub(super) async fn state(&mut self, statement: &mut Statement<'_>, items: &[Item]) -> Result<(), Error> {
-        for page in items.chunks(PAGE_ITEMS) {
+        for page in pages(items, |item| item) {
             let mut page = page.to_vec();
             let reply = send_valid_items(statement, &mut page, &mut self.invalid).await?;
             self.found_in.extend(reply.found_in);
             for reported in reply.differences {
                 let item =
                     reported.item.and_then(|index| page.get(index)).ok_or(Error::Response("item"))?.clone();
-                self.differing.push(Differing { item, outcome: reported.outcome, changed: reported.changed });
+                self.differing.push(Differing {
+                    item,
+                    outcome: Outcome::of(reported.outcome)?,
+                    changed: reported.changed,
+                });
             }
         }
         Ok(())
@@ -72,13 +77,27 @@ impl Found {
     }
 }
 
+/// Divides a list into pages. A grant takes one place on its page for each of its times.
+pub(super) fn pages<T>(mut rest: &[T], item_of: impl Fn(&T) -> &Item) -> impl Iterator<Item = &[T]> {
+    std::iter::from_fn(move || {
+        let mut places = 0;
+        let fits = |next: &&T| {
+            places += 1 + item_of(next).later_times.len();
+            places <= PAGE_ITEMS
+        };
+        let (page, later) = rest.split_at(rest.iter().take_while(fits).count());
+        rest = later;
+        (!page.is_empty()).then_some(page)
+    })
+}
+
 /// Sends a page. The server refuses a page with an invalid item as a whole, so the page is sent again without that item
 /// until it is accepted.
 pub(super) async fn send_valid_items(
     statement: &mut Statement<'_>,
     page: &mut Vec<Item>,
     invalid: &mut InvalidRows,
-) -> Result<Reply, Error> {
+) -> Result<ComparisonResponse, Error> {
     while !page.is_empty() {
         match statement.page(page).await {
             Ok(reply) => return Ok(reply),
@@ -88,7 +107,7 @@ pub(super) async fn send_valid_items(
             },
         }
     }
-    Ok(Reply::default())
+    Ok(ComparisonResponse::default())
 }
 
 /// The item because of which the server has refused a page.
@@ -102,7 +121,7 @@ impl RefusedItem {
     /// Reads a problem's `field`, such as `changes[3].object.name`.
     fn of(error: &Error) -> Option<Self> {
         let Error::Charter(charter_client::Error::Refused(refusal)) = error else { return None };
-        let field = refusal.problem.get("field")?.as_str().filter(|_| refusal.status.is_client_error())?;
+        let field = refusal.field().filter(|_| refusal.status.is_client_error())?;
         let (index, rest) = field.strip_prefix("changes[")?.split_once(']')?;
         let member = rest.split(['.', '[']).nth(2).unwrap_or_default();
         let detail = refusal.detail().unwrap_or_default();

@@ -8,7 +8,6 @@ use super::{
     round::{begin_container, dry_run},
 };
 use crate::{
-    api::Beginning,
     context::Context,
     error::Error,
     item::Source,
@@ -16,6 +15,7 @@ use crate::{
     part::{Job, Part},
     tables::Reader,
 };
+use charter_client::types::{ComparedKind, ComparisonRequest};
 
 pub(super) async fn take_access_away(context: &Context, reader: &mut Reader, job: &Job) -> Result<(), Error> {
     let users: Vec<&str> = job.users().collect();
@@ -51,7 +51,8 @@ async fn suspensions(context: &Context, reader: &mut Reader, ids: &[&str]) -> Re
     if ids.is_empty() {
         return Ok(Vec::new());
     }
-    let mut statement = context.api().begin(&Beginning { split_by: None, ..dry_run(context) }).await?;
+    let mut statement =
+        context.api().begin(&ComparisonRequest { split_by: None, ..dry_run(context) }).await?;
     let mut users = reader.read_users(ids).await?.items;
     users.retain(|user| !user.is_active_user());
     let mut found = Found::default();
@@ -69,7 +70,8 @@ async fn former_members(
     customer: &str,
 ) -> Result<Vec<Differing>, Error> {
     let container = Some(context.file().container_reference(customer));
-    let beginning = Beginning { container, kinds: vec!["member"], ..dry_run(context) };
+    let beginning =
+        ComparisonRequest { container, kinds: Some(vec![ComparedKind::Member]), ..dry_run(context) };
     let Some(mut statement) = begin_container(context, &beginning).await? else { return Ok(Vec::new()) };
     let members = reader.read_members(customer).await?;
     let mut found = Found::default();

@@ -1,7 +1,7 @@
 //! Has the server repair the differences that a dry run has found.
 
 use super::{
-    dry_run::{Differing, PAGE_ITEMS, send_valid_items},
+    dry_run::{Differing, pages, send_valid_items},
     lesser::{leaves_access, lesser_repairs},
     order::in_order,
 };
@@ -50,11 +50,11 @@ impl<'a> Repairs<'a> {
         is_all_new: bool,
     ) -> Result<Vec<Item>, Error> {
         let mut all_refused = Vec::new();
-        for page in in_order(differing, is_all_new).chunks(PAGE_ITEMS) {
+        for page in pages(&in_order(differing, is_all_new), |it| &it.item) {
             let refused = self.send(page.iter().map(|it| it.item.clone()).collect(), true).await?;
             let lesser: Vec<Item> = refused.iter().flat_map(lesser_repairs).collect();
             let mut refused_lesser = HashSet::new();
-            for page in lesser.chunks(PAGE_ITEMS) {
+            for page in pages(&lesser, |item| item) {
                 let refused = self.send(page.to_vec(), false).await?;
                 refused_lesser.extend(refused.into_iter().map(|it| it.item.json.get().to_owned()));
             }
@@ -91,7 +91,8 @@ impl<'a> Repairs<'a> {
         for reported in reply.differences {
             let item =
                 reported.item.and_then(|index| page.get(index)).ok_or(Error::Response("item"))?.clone();
-            let repair = Differing { item, outcome: reported.outcome, changed: reported.changed };
+            let repair =
+                Differing { item, outcome: Outcome::of(reported.outcome)?, changed: reported.changed };
             self.done.must_repeat |= reported.unfinished;
             match reported.not_repaired {
                 None if repair.item.kind == Kind::User => {

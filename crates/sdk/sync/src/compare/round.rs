@@ -7,7 +7,7 @@ use super::{
     order::{activates_user, is_move, postpone_lifts},
 };
 use crate::{
-    api::{Beginning, Statement},
+    api::Statement,
     context::Context,
     error::Error,
     item::{Item, Kind, Source, terms_of},
@@ -15,6 +15,7 @@ use crate::{
     report::Outcome,
     tables::{INVALID_ROW, Reader, Snapshot},
 };
+use charter_client::types::{ComparedKind, ComparisonRequest};
 use futures_util::future::try_join_all;
 use serde_json::json;
 use std::collections::{BTreeMap, BTreeSet};
@@ -56,9 +57,12 @@ impl<'a> Round<'a> {
     pub(super) async fn begin(context: &'a Context, job: &'a Job) -> Result<Self, Error> {
         let places = try_join_all(job.places().map(|part| begin_place(context, part))).await?;
         let users = match job.users().next() {
-            Some(_) => {
-                Some(context.api().begin(&Beginning { kinds: vec!["user"], ..dry_run(context) }).await?)
-            }
+            Some(_) => Some(
+                context
+                    .api()
+                    .begin(&ComparisonRequest { kinds: Some(vec![ComparedKind::User]), ..dry_run(context) })
+                    .await?,
+            ),
             None => None,
         };
         Ok(Self { context, job, places, users })
@@ -303,20 +307,26 @@ fn include_inactive_gainers(named_users: &[Item], findings: &mut Findings) {
     }
 }
 
-pub(super) fn dry_run(context: &Context) -> Beginning<'_> {
-    let split_by = context.file().container_type.as_deref();
-    Beginning { split_by, dry_run: true, allow_empty: true, ..context.beginning() }
+pub(super) fn dry_run(context: &Context) -> ComparisonRequest {
+    let split_by = context.file().split_by.clone();
+    ComparisonRequest { split_by, dry_run: Some(true), allow_empty: Some(true), ..context.beginning() }
 }
 
 async fn begin_place<'a>(context: &'a Context, part: &Part) -> Result<OfPlace<'a>, Error> {
     let file = context.file();
     let container = part.container().map(|id| file.container_reference(id));
     // The containers themselves are no surplus of the rest.
-    let is_compared = |name: &&str| container.is_some() || Some(*name) != file.container_type.as_deref();
-    let types: BTreeSet<&str> = file.object_types().filter(is_compared).collect();
-    let kinds = [(Source::Groups, "group"), (Source::Members, "member"), (Source::Grants, "grant")];
-    let kinds = kinds.into_iter().filter(|(source, _)| file.has(source)).map(|(_, kind)| kind).collect();
-    let beginning = Beginning { container, types: types.into_iter().collect(), kinds, ..dry_run(context) };
+    let types =
+        file.compared_types.iter().filter(|it| container.is_some() || Some(*it) != file.split_by.as_ref());
+    let types = Some(types.cloned().collect());
+    let kinds = [
+        (Source::Groups, ComparedKind::Group),
+        (Source::Members, ComparedKind::Member),
+        (Source::Grants, ComparedKind::Grant),
+    ];
+    let kinds =
+        Some(kinds.into_iter().filter(|(source, _)| file.has(source)).map(|(_, kind)| kind).collect());
+    let beginning = ComparisonRequest { container, types, kinds, ..dry_run(context) };
     let (statement, exists) = match begin_container(context, &beginning).await? {
         Some(statement) => (statement, true),
         None => (context.api().begin(&dry_run(context)).await?, false),
@@ -327,7 +337,7 @@ async fn begin_place<'a>(context: &'a Context, part: &Part) -> Result<OfPlace<'a
 /// Returns `None` if Charter lacks the container.
 pub(super) async fn begin_container<'a>(
     context: &'a Context,
-    beginning: &Beginning<'_>,
+    beginning: &ComparisonRequest,
 ) -> Result<Option<Statement<'a>>, Error> {
     match context.api().begin(beginning).await {
         Ok(statement) if beginning.container.is_some() && statement.container == context.folder => {

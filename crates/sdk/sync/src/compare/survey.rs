@@ -6,7 +6,6 @@ use super::{
     round::dry_run,
 };
 use crate::{
-    api::Beginning,
     context::Context,
     error::Error,
     item::Source,
@@ -15,6 +14,7 @@ use crate::{
     schedule::USERS_IN_JOB,
     tables::Reader,
 };
+use charter_client::types::{ComparedKind, ComparisonRequest};
 use std::collections::BTreeSet;
 
 /// How often the survey is tried while a migration replaces tables.
@@ -46,10 +46,13 @@ async fn attempt(context: &Context, reader: &mut Reader) -> Result<Pass, Error> 
     let file = context.file();
     // A container that is no customer counts too, because no other job looks into it.
     let of_containers =
-        Beginning { types: file.container_type.as_deref().into_iter().collect(), ..dry_run(context) };
+        ComparisonRequest { types: Some(file.split_by.iter().cloned().collect()), ..dry_run(context) };
     let mut of_containers = context.api().begin(&of_containers).await?;
     // Without `split_by` in the statement about users, the server would walk through all objects.
-    let mut of_users = context.api().begin(&Beginning { kinds: vec!["user"], ..dry_run(context) }).await?;
+    let mut of_users = context
+        .api()
+        .begin(&ComparisonRequest { kinds: Some(vec![ComparedKind::User]), ..dry_run(context) })
+        .await?;
     let overview = reader.overview().await?;
     let mut unknown = reader.unknown_containers(&overview.container_ids).await?;
 

@@ -10,11 +10,13 @@ use crate::{
 use chrono::{SecondsFormat, Utc};
 use std::{
     cmp::Reverse,
-    collections::{BTreeMap, BTreeSet, HashMap, HashSet},
+    collections::{BTreeMap, BTreeSet, HashMap},
 };
 
 /// The server allows no deeper tree, and a cycle of parents ends here.
 const DEPTH_MAX: usize = 64;
+/// Still later times of a grant are stated when earlier ones have ended.
+const LATER_TIMES_MAX: usize = 99;
 
 /// The rows that could not be stated as they are.
 #[derive(Debug, Default)]
@@ -111,7 +113,7 @@ impl Content {
         self.settle_contradictions(file, &around);
         self.settle_stray_denies(denied_objects, &around);
         self.put_parents_first();
-        self.keep_longest_of_equal_grants();
+        self.join_grants_that_differ_in_times();
     }
 
     fn put_parents_first(&mut self) {
@@ -125,9 +127,9 @@ impl Content {
         });
     }
 
-    /// Charter knows a grant by all but its times. Without this step, the row of an expired share would revoke what the
-    /// row of a renewed share gives.
-    fn keep_longest_of_equal_grants(&mut self) {
+    /// Charter knows a grant by all but its times, and keeps only the times that one page states. So the rows of one
+    /// grant become one item. The row that is in effect and lasts longest comes first.
+    fn join_grants_that_differ_in_times(&mut self) {
         if !self.items.iter().any(has_times) {
             return;
         }
@@ -141,15 +143,24 @@ impl Content {
             let has_ended = end.as_ref().is_some_and(|end| *end <= now);
             (has_ended, start, end.is_some(), Reverse(end))
         });
-        let mut seen = HashSet::new();
-        grants.retain(|grant| {
+        self.items = others;
+        let mut positions = HashMap::new();
+        for grant in grants {
             let mut terms = grant.terms();
+            let has_ended = text(&terms, "expires_at").is_some_and(|end| *end <= *now);
             terms.retain(|member, _| !["not_before", "expires_at", "effect"].contains(&member.as_str()));
             terms.sort_keys();
-            seen.insert((grant.kind, serde_json::Value::from(terms).to_string()))
-        });
-        self.items = others;
-        self.items.extend(grants);
+            let key = (grant.kind, serde_json::Value::from(terms).to_string());
+            let position = *positions.entry(key).or_insert(self.items.len());
+            let Some(first) = self.items.get_mut(position) else {
+                self.items.push(grant);
+                continue;
+            };
+            let is_new = first.later_times.iter().chain([&first.json]).all(|it| it.get() != grant.json.get());
+            if is_new && !has_ended && first.later_times.len() < LATER_TIMES_MAX {
+                first.later_times.push(grant.json);
+            }
+        }
     }
 }
 

@@ -1,20 +1,21 @@
 //! The routes that state a goal: many changes at once, and one object.
 
-mod goals;
-mod item_list;
-mod items;
+pub(crate) mod goals;
+mod lookup;
+mod planning;
 mod problems;
 mod results;
 
-pub(super) use goals::{Goals, PlannedGoal};
-pub(super) use item_list::ItemList;
-pub(super) use items::ChangeItem;
+pub use lookup::Lookup;
+pub(super) use planning::{Goals, PlannedGoal};
 pub(super) use problems::{in_item, named_in};
 pub(super) use results::to_outcome;
 
 use super::objects::object_after;
 use crate::views::access::{beaten_denies, leftovers, overruled, unserved};
-use charter_api_types as dto;
+use charter_api_types::{
+    self as dto, ChangeItem, ChangesRequest, ChangesResponse, GuardingCheck, ObjectItem, TypedName,
+};
 use charter_commands::{
     ApplyChanges, ApplyGuardedChanges, Command,
     goals::{Goal, ItemOutcome, ItemResult},
@@ -28,9 +29,9 @@ use charter_http_core::{
     request_context::{AuthenticatedRequest, RequiredPermission},
     response::{ApiResponse, ApiResult},
 };
-use items::{ChangesRequest, GuardingCheck, ObjectItem, TypedName};
-use results::ChangesResponse;
 use std::sync::{Arc, OnceLock};
+
+const _: () = assert!(dto::ITEMS_MAX == charter_commands::goals::CHANGES_MAX);
 
 /// Makes users, customers, groups, members, roles, objects and grants as described.
 ///
@@ -46,7 +47,7 @@ pub(crate) async fn apply(
     request: AuthenticatedRequest,
     body: Body<ChangesRequest>,
 ) -> ApiResult<ChangesResponse> {
-    let ChangesRequest { changes, dry_run, check } = &body.value;
+    let ChangesRequest { changes, dry_run, check, .. } = &body.value;
     let planned = Goals::plan(&request, changes).await?;
     let (items, keys): (Vec<_>, Vec<_>) = planned.into_iter().map(|it| (it.goal, it.key)).unzip();
     let command = to_command(&request, items, check.as_ref())?;
@@ -84,11 +85,11 @@ pub(crate) async fn apply(
     if !dry_run {
         note_rehires(&request, all_results).await;
     }
-    let response = match results.get() {
-        Some(results) => ChangesResponse::of(results, *dry_run, policy_version, warnings),
-        None => ChangesResponse::repeated(changes, policy_version),
+    let results = match results.get() {
+        Some(results) => results.iter().map(|result| results::to_result(result, *dry_run)).collect(),
+        None => changes.iter().map(results::repeated_result).collect(),
     };
-    Ok(ApiResponse::ok(policy_version, response))
+    Ok(ApiResponse::ok(policy_version, ChangesResponse { results, policy_version, warnings }))
 }
 
 /// Tells the administrators about the users whom an application wanted active, and who stay suspended.
@@ -104,7 +105,7 @@ fn to_command(
     check: Option<&GuardingCheck>,
 ) -> Result<Command, Problem> {
     let Some(check) = check else { return Ok(ApplyChanges { items }.into()) };
-    let object = Goals::new(request).object_name(&check.object, "check.object")?;
+    let object = goals::object_name(&Goals::new(request), &check.object, "check.object")?;
     Ok(ApplyGuardedChanges { permission: check.permission.clone(), object, items }.into())
 }
 
@@ -125,16 +126,18 @@ pub(crate) async fn put_object(
     // No object can have such a path.
     let object_type = request.path_param("type").parse().map_err(|_| Problem::not_found())?;
     let external_id = request.path_param("id").parse().map_err(|_| Problem::not_found())?;
-    let name = name.map(|name| TypedName(Some(name)));
-    let item =
-        ObjectItem { object_type, external_id, name, parent, owner: owner.map(Some), inherits, home: false };
-    let command = ApplyChanges { items: vec![Goal::Object(Goals::new(&request).object(&item)?)] };
+    let mut item = ObjectItem::new(object_type, external_id);
+    item.name = name.map(|name| TypedName(Some(name)));
+    item.parent = parent;
+    item.owner = owner.map(Some);
+    item.inherits = inherits;
+    let described = ChangeItem::from(item.clone());
+    let command = ApplyChanges { items: vec![goals::goal_of(&Goals::new(&request), &described)?] };
     let results = Arc::new(OnceLock::new());
     let meta =
         RequestMeta { item_results: Some(Arc::clone(&results)), ..request.begin_command(body.hash).await? };
     let submitted =
         request.app.control.submit(Request::new(request.caller.clone(), command.into(), meta)).await;
-    let described = ChangeItem { object: Some(item.clone()), ..ChangeItem::default() };
     let receipt = submitted.map_err(|error| named_in(error.into(), &described))?;
     let id = match receipt.created.or_else(|| results.get()?.first()?.id) {
         Some(id) => ObjectId::new(id),

@@ -1,29 +1,12 @@
 //! Says in a problem which item it is about, and which of its members.
 
-use super::items::ChangeItem;
 use crate::routes::references::{named_in_terms, naming_home};
+use charter_api_types::ChangeItem;
 use charter_http_core::problem::Problem;
-
-/// Returns the kinds that an item has. It should have one.
-pub(super) fn kinds_of(item: &ChangeItem) -> Vec<&'static str> {
-    let kinds = [
-        ("user", item.user.is_some()),
-        ("group", item.group.is_some()),
-        ("member", item.member.is_some()),
-        ("object", item.object.is_some()),
-        ("grant", item.grant.is_some()),
-        ("access", item.access.is_some()),
-        ("ceiling", item.ceiling.is_some()),
-        ("customer", item.customer.is_some()),
-        ("leaver", item.leaver.is_some()),
-        ("role", item.role.is_some()),
-    ];
-    kinds.into_iter().filter(|(_, is_present)| *is_present).map(|(kind, _)| kind).collect()
-}
 
 /// Puts the place of an item before the field of a problem: `parent` becomes `changes[3].object.parent`.
 pub(crate) fn in_item(problem: Problem, index: usize, item: &ChangeItem) -> Problem {
-    let field = match (kinds_of(item).as_slice(), problem.field()) {
+    let field = match (item.kinds().as_slice(), problem.field()) {
         ([kind], Some(member)) if member != *kind => format!("changes[{index}].{kind}.{member}"),
         ([kind], _) => format!("changes[{index}].{kind}"),
         _ => format!("changes[{index}]"),

@@ -1,7 +1,6 @@
 //! The route that compares an application's data with Charter's, and repairs the differences. `charter_commands` has
 //! the comparison itself.
 
-mod bodies;
 mod receipt;
 mod sparing;
 mod statement;
@@ -10,9 +9,8 @@ mod surplus_items;
 pub(super) use statement::hash_at;
 pub(super) use surplus_items::object_reference;
 
-use super::changes::{ChangeItem, Goals, PlannedGoal, in_item, named_in, to_outcome};
-use bodies::{ComparisonRequest, ComparisonResponse, MirrorDifference};
-use charter_api_types as dto;
+use super::changes::{Goals, PlannedGoal, in_item, named_in, to_outcome};
+use charter_api_types::{self as dto, ChangeItem, ComparisonRequest, ComparisonResponse, MirrorDifference};
 use charter_commands::{
     Code, RepairDifferences,
     goals::{
@@ -107,6 +105,13 @@ fn require_one_step(sent: &ComparisonRequest) -> Result<(), Problem> {
     }
 }
 
+fn not_repaired(problem: &Problem) -> dto::NotRepaired {
+    dto::NotRepaired {
+        code: problem.code().to_owned(),
+        detail: problem.detail().unwrap_or_default().to_owned(),
+    }
+}
+
 /// A request that continues a statement.
 struct Step<'a> {
     request: &'a AuthenticatedRequest,
@@ -167,7 +172,7 @@ impl<'a> Step<'a> {
                 item: Some(index),
                 change: None,
                 changed: finding.changed.iter().map(|member| (*member).to_owned()).collect(),
-                not_repaired: reason_to_leave.map(|refusal| Problem::from(refusal).into()),
+                not_repaired: reason_to_leave.map(|refusal| not_repaired(&refusal.into())),
                 unfinished: false,
             };
             repairs.push(Repair { difference, planned, is_restated: false });
@@ -284,7 +289,7 @@ impl<'a> Step<'a> {
                     Some(item) => named_in(problem, item),
                     None => problem,
                 };
-                difference.not_repaired = Some(named.into());
+                difference.not_repaired = Some(not_repaired(&named));
             }
         }
         differences
@@ -322,7 +327,7 @@ struct Repaired {
 }
 
 impl Repair {
-    fn of_surplus(change: serde_json::Value, goal: Goal) -> Self {
+    fn of_surplus(change: ChangeItem, goal: Goal) -> Self {
         let difference = MirrorDifference {
             outcome: dto::ItemOutcome::Removed,
             item: None,

@@ -1,10 +1,11 @@
 //! The state of a statement between its requests. The signed cursor carries all of it.
 
-use super::bodies::{ComparedKind, ComparisonRequest, Withhold};
 use crate::views::past_names::version_at;
 use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
+use charter_api_types::{ComparedKind, ComparisonRequest, Withhold};
 use charter_commands::{
     Code,
+    goals::comparison::Kind,
     goals::{
         Goal, Withholding,
         comparison::{Completeness, SurplusPosition, ThingKey},
@@ -173,7 +174,7 @@ impl Statement {
         if !request.reaches(Scope::Object(self.container)) {
             return Err(Problem::invalid_member(Code::Stale, "cursor", "is about a container that is gone"));
         }
-        let kinds = self.kinds.iter().map(|kind| (*kind).into()).collect();
+        let kinds = self.kinds.iter().copied().map(to_kind).collect();
         let split_by = self.split_by.clone();
         Ok(Completeness {
             container: self.container,
@@ -257,4 +258,16 @@ fn stored_types(request: &AuthenticatedRequest, names: &[ObjectType]) -> Result<
     let stored =
         |name: &ObjectType| views::question_type(request, name.as_str()).map_err(|it| it.with_field("types"));
     names.iter().map(stored).collect()
+}
+
+const fn to_kind(kind: ComparedKind) -> Kind {
+    match kind {
+        ComparedKind::User => Kind::User,
+        ComparedKind::Group => Kind::Group,
+        ComparedKind::Member => Kind::Member,
+        ComparedKind::Role => Kind::Role,
+        ComparedKind::Grant => Kind::Grant,
+        ComparedKind::Ceiling => Kind::Ceiling,
+        ComparedKind::Customer => Kind::Customer,
+    }
 }

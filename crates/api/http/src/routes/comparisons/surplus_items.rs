@@ -1,10 +1,13 @@
 //! Writes something that only Charter has as the item that removes it, in the application's own names.
 
+use charter_api_types::{
+    CeilingTerms, ChangeItem, CustomerItem, GrantCreate, GroupItem, MemberItem, ObjectItem, RoleItem,
+    UserItem,
+};
 use charter_commands::goals::comparison::Thing;
 use charter_events::{GroupId, ObjectId, Subject, UserId};
 use charter_http_core::{request_context::AuthenticatedRequest, views::UserNames};
 use charter_policy::{ContentView, GrantView};
-use serde_json::{Value, json};
 
 pub(super) struct SurplusItems<'a> {
     request: &'a AuthenticatedRequest,
@@ -27,55 +30,62 @@ impl<'a> SurplusItems<'a> {
     }
 
     /// Returns `None` for a user without an external id, whom no item can name.
-    pub(super) fn item(&self, thing: Thing) -> Option<Value> {
+    pub(super) fn item(&self, thing: Thing) -> Option<ChangeItem> {
         let request = self.request;
         let policy = &request.policy;
-        let (kind, terms) = match thing {
-            Thing::Grant(id) => ("grant", self.grant(&policy.grant(id)?)?),
-            Thing::Membership { group, user } => match thing.customer_of_member(policy) {
-                Some(home) => ("member", json!({"customer": self.object(home)?, "user": self.user(user)})),
-                None => ("member", json!({"group": self.group(group)?, "user": self.user(user)})),
-            },
+        Some(match thing {
+            Thing::Grant(id) => ChangeItem::removal(self.grant(&policy.grant(id)?)?),
+            Thing::Membership { group, user } => {
+                ChangeItem::removal(match thing.customer_of_member(policy) {
+                    Some(home) => MemberItem::of_customer(self.object(home)?, self.user(user)),
+                    None => MemberItem::of_group(self.group(group)?, self.user(user)),
+                })
+            }
             Thing::Ceiling(id) => {
                 let ceiling = policy.ceiling(id)?;
-                ("ceiling", json!({"slug": ceiling.slug, "scope": self.object(ceiling.scope.object()?)?}))
+                ChangeItem::removal(CeilingTerms::new(
+                    ceiling.slug.clone(),
+                    self.object(ceiling.scope.object()?)?,
+                ))
             }
-            Thing::Role(id) => ("role", json!({"slug": request.slug(policy.role(id)?.slug.as_str())})),
-            Thing::Group(id) => ("group", json!({"slug": self.group(id)?})),
+            Thing::Role(id) => {
+                ChangeItem::removal(RoleItem::new(request.slug(policy.role(id)?.slug.as_str())))
+            }
+            Thing::Group(id) => ChangeItem::removal(GroupItem::new(self.group(id)?.parse().ok()?)),
             Thing::Object(id) => {
                 let object = policy.object(id)?;
-                let kind = if policy.members_of_customer(id).is_some() { "customer" } else { "object" };
-                (
-                    kind,
-                    json!({"type": request.type_name(object.object_type), "external_id": request.external_id(&object)}),
-                )
+                let object_type = request.type_name(object.object_type);
+                let key = request.external_id(&object).parse().ok()?;
+                match policy.members_of_customer(id) {
+                    Some(_) => ChangeItem::removal(CustomerItem::new(object_type, key)),
+                    None => ChangeItem::removal(ObjectItem::new(object_type, key)),
+                }
             }
             Thing::User(id) => {
-                ("user", json!({"external_id": self.names.profile(id)?.external_id.as_ref()?}))
+                ChangeItem::removal(UserItem::new(self.names.profile(id)?.external_id.clone()?))
             }
-        };
-        Some(json!({kind: terms, "remove": true}))
+        })
     }
 
-    fn grant(&self, grant: &GrantView<'_>) -> Option<Value> {
+    fn grant(&self, grant: &GrantView<'_>) -> Option<GrantCreate> {
         let subject = match grant.subject {
             Subject::User(user) => format!("user:{}", self.user(user)),
             Subject::Group(group) => format!("group:{}", self.group(group)?),
         };
-        let (member, content) = match &grant.content {
+        let (role, permissions) = match &grant.content {
             ContentView::Role(id) => {
-                ("role", json!(self.request.slug(self.request.policy.role(*id)?.slug.as_str())))
+                (Some(self.request.slug(self.request.policy.role(*id)?.slug.as_str())), None)
             }
-            ContentView::Keys(keys) => ("permissions", json!(keys)),
+            ContentView::Keys(keys) => (None, Some(keys.iter().copied().cloned().collect())),
         };
-        Some(json!({
-            "subject": subject,
-            "scope": self.object(grant.scope.object()?)?,
-            member: content,
-            "effect": grant.effect,
-            "affects": grant.reach.affects,
-            "child_types": grant.reach.child_types,
-        }))
+        Some(GrantCreate {
+            role,
+            permissions,
+            effect: Some(grant.effect),
+            affects: Some(grant.reach.affects),
+            child_types: Some(grant.reach.child_types),
+            ..GrantCreate::new(subject, self.object(grant.scope.object()?)?)
+        })
     }
 
     fn object(&self, id: ObjectId) -> Option<String> {

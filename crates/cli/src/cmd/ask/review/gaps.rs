@@ -1,6 +1,7 @@
 //! What an access review may lack, and in which of its sections.
 
-use serde_json::Value;
+use charter_api_types::CurrentUser;
+use charter_events::Pattern;
 use std::collections::{BTreeMap, BTreeSet};
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -93,9 +94,8 @@ impl Gaps {
     }
 
     /// Callers who ask about themselves only get the permissions that their token allows.
-    pub(super) fn note_limited_token(&mut self, me: &Value) {
-        let is_limited = me.get("token_permissions").is_some_and(Value::is_array);
-        if is_limited && !has_item(me, "token_permissions", "*") {
+    pub(super) fn note_limited_token(&mut self, me: &CurrentUser) {
+        if me.token_permissions.as_ref().is_some_and(|patterns| !patterns.contains(&Pattern::all())) {
             self.note(Section::Permissions, "permissions that your token does not allow");
         }
     }
@@ -119,8 +119,4 @@ impl Gaps {
     pub(super) fn texts_of(&self, section: Section) -> impl Iterator<Item = &str> {
         self.0.iter().filter(move |(_, sections)| sections.contains(&section)).map(|(text, _)| text.as_str())
     }
-}
-
-fn has_item(me: &Value, list: &str, item: &str) -> bool {
-    me.get(list).and_then(Value::as_array).is_some_and(|items| items.iter().any(|found| found == item))
 }

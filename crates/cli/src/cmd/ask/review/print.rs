@@ -1,18 +1,21 @@
 //! Prints an access review as text, as rows for a spreadsheet, or as one document.
 
-use super::{Report, gaps::Section};
+use super::{Account, HeldGrant, Report, gaps::Section};
 use crate::{
     app::App,
+    client::typed,
     cmd::shared::{
-        eligibility_layouts::ELIGIBILITY,
+        eligibility_layouts::{ELIGIBILITY, terms_text},
         heading::{Heading, HeadingArgs},
-        table_layouts::{self, effective_in_words, grant_in_words},
+        row_words::{content_name, grant_in_words, reach_name, scope_name, source_name, state_name},
+        table_layouts::{self},
     },
     exit::Outcome,
-    output::{Format, TableLayout, as_sent, as_table, column, text_of},
+    output::{Format, OWN_ROWS, TableLayout, as_table, column, rows_of, with_members, word_of},
 };
+use charter_events::PermissionKey;
 use serde_json::{Value, json};
-use std::{borrow::Cow, collections::BTreeMap};
+use std::collections::BTreeMap;
 
 pub(super) fn report(app: &App, report: &Report) -> Outcome<()> {
     // A filter on stdout may drop what the report says about its gaps.
@@ -23,7 +26,7 @@ pub(super) fn report(app: &App, report: &Report) -> Outcome<()> {
     match app.out.format() {
         Format::Table => {
             heading(report).print(app, HeadingArgs::ALWAYS)?;
-            app.out.text(report_text(report).trim_start())
+            app.out.text(report_text(report)?.trim_start())
         }
         Format::Csv | Format::Name => app.out.rows(&ROW, &rows(report)),
         _ => app.out.value(&report.document(), String::new),
@@ -31,12 +34,14 @@ pub(super) fn report(app: &App, report: &Report) -> Outcome<()> {
 }
 
 const MEMBERSHIP: TableLayout = TableLayout {
+    of: "GroupRef",
     columns: &[column("GROUP", "/slug"), column("NAME", "/name")],
     name: "/slug",
-    view: as_sent,
+    view: None,
 };
 
 const GRANT: TableLayout = TableLayout {
+    of: "Grant",
     columns: &[
         column("THROUGH", "/through"),
         column("EFFECT", "/effect"),
@@ -49,11 +54,12 @@ const GRANT: TableLayout = TableLayout {
         column("GRANT", "/id"),
     ],
     name: "/id",
-    view: grant_and_through,
+    view: Some(grant_and_through),
 };
 
 /// Permissions on one scope that have the same state and the same reason.
 const PERMISSION_GROUP: TableLayout = TableLayout {
+    of: OWN_ROWS,
     columns: &[
         column("AT", "/place"),
         column("STATE", "/state"),
@@ -61,10 +67,11 @@ const PERMISSION_GROUP: TableLayout = TableLayout {
         column("PERMISSIONS", "/permissions"),
     ],
     name: "/place",
-    view: as_sent,
+    view: None,
 };
 
 const TOKEN: TableLayout = TableLayout {
+    of: "Token",
     columns: &[
         column("NAME", "/name"),
         column("ISSUED", "/issued_at"),
@@ -74,7 +81,7 @@ const TOKEN: TableLayout = TableLayout {
         column("TOKEN", "/id"),
     ],
     name: "/id",
-    view: as_sent,
+    view: None,
 };
 
 /// What the report has in `through` for a grant that is not a group's.
@@ -82,6 +89,7 @@ const OWN_GRANT: &str = "(direct)";
 
 /// A row of the report in a spreadsheet.
 const ROW: TableLayout = TableLayout {
+    of: OWN_ROWS,
     columns: &[
         column("SECTION", "/section"),
         column("PLACE", "/place"),
@@ -93,56 +101,70 @@ const ROW: TableLayout = TableLayout {
         column("DETAIL", "/detail"),
     ],
     name: "/section+/what",
-    view: as_sent,
+    view: None,
 };
 
-fn grant_and_through(row: &Value) -> Cow<'_, Value> {
-    let mut view = grant_in_words(row).into_owned();
-    let through = match row.get("through").and_then(Value::as_str) {
-        Some(slug) => format!("group:{slug}"),
-        None => OWN_GRANT.to_owned(),
-    };
-    if let Some(members) = view.as_object_mut() {
-        members.insert("through".to_owned(), through.into());
+fn grant_and_through(row: &Value) -> Outcome<Value> {
+    Ok(with_members(&grant_in_words(row)?, [("through", through_name(&typed(row)?).into())]))
+}
+
+fn through_name(held: &HeldGrant) -> String {
+    held.through.as_ref().map_or_else(|| OWN_GRANT.to_owned(), |slug| format!("group:{slug}"))
+}
+
+/// Returns the username or the id of the user, and their display name.
+fn names_of(account: &Account) -> (String, Option<&String>) {
+    match account {
+        Account::Whole(user) => {
+            (user.username.clone().unwrap_or_else(|| user.id.to_string()), user.display_name.as_ref())
+        }
+        Account::Own(user) => (user.to_string(), user.display_name.as_ref()),
+        Account::Named { username } => (username.clone(), None),
     }
-    Cow::Owned(view)
 }
 
 fn heading(report: &Report) -> Heading {
-    let text = |member: &str| report.user.get(member).filter(|value| !value.is_null()).map(text_of);
-    let name = text("username").or_else(|| text("id")).unwrap_or_default();
-    let about: Vec<String> =
-        ["display_name", "email", "kind", "status", "external_id"].into_iter().filter_map(text).collect();
+    let (name, display_name) = names_of(&report.user);
+    let mut about = Vec::from_iter(display_name.map(word_of));
+    match &report.user {
+        Account::Whole(user) => {
+            about.extend(user.email.iter().map(word_of));
+            about.extend([word_of(user.kind), word_of(user.status)]);
+            about.extend(user.external_id.iter().map(word_of));
+        }
+        Account::Own(user) => about.extend(user.external_id.iter().map(word_of)),
+        Account::Named { .. } => {}
+    }
     let about = if about.is_empty() { String::new() } else { format!(" ({})", about.join(", ")) };
     let mut heading = Heading::new(format!("Which access does {name}{about} have?"));
     if let Some(version) = report.versions.last() {
-        heading = heading.period_in_words(format!("Offset {version} ({})", text_of(&report.at)));
+        heading = heading.period_in_words(format!("Offset {version} ({})", word_of(report.at)));
     }
     report.gaps.texts().fold(heading, Heading::omission)
 }
 
-fn report_text(report: &Report) -> String {
+fn report_text(report: &Report) -> Outcome<String> {
     let mut paper = String::new();
-    if report.user.get("administrator") == Some(&Value::Bool(true)) {
+    if matches!(&report.user, Account::Whole(user) if user.administrator == Some(true)) {
         paper.push_str("Administrator: has every permission everywhere.\n");
     }
-    let grouped_permissions = grouped_permissions(report);
-    let sections: [(Section, &str, &TableLayout, &[Value]); 7] = [
-        (Section::Groups, "Groups", &MEMBERSHIP, &report.memberships),
-        (Section::Grants, "Grants", &GRANT, &report.grants),
-        (Section::Roles, "Roles in these grants", &table_layouts::ROLE, &report.roles),
-        (Section::Permissions, "Resulting permissions", &PERMISSION_GROUP, &grouped_permissions),
-        (Section::Eligibilities, "Eligibilities", &ELIGIBILITY, &report.eligibilities),
-        (Section::Owned, "Owned objects", &table_layouts::OBJECT, &report.owned),
-        (Section::Tokens, "API tokens", &TOKEN, &report.tokens),
+
+    let sections: [(Section, &str, &TableLayout, Vec<Value>); 7] = [
+        (Section::Groups, "Groups", &MEMBERSHIP, rows_of(&report.memberships)),
+        (Section::Grants, "Grants", &GRANT, rows_of(&report.grants)),
+        (Section::Roles, "Roles in these grants", &table_layouts::ROLE, rows_of(&report.roles)),
+        (Section::Permissions, "Resulting permissions", &PERMISSION_GROUP, grouped_permissions(report)),
+        (Section::Eligibilities, "Eligibilities", &ELIGIBILITY, rows_of(&report.eligibilities)),
+        (Section::Owned, "Owned objects", &table_layouts::OBJECT, rows_of(&report.owned)),
+        (Section::Tokens, "API tokens", &TOKEN, rows_of(&report.tokens)),
     ];
     for (section, heading, shape, rows) in sections {
         paper.push_str(&format!("\n{heading}{}\n", heading_suffix(report, section, rows.len())));
         if !rows.is_empty() {
-            paper.push_str(&as_table(shape, rows));
+            paper.push_str(&as_table(shape, &rows)?);
         }
     }
-    paper
+    Ok(paper)
 }
 
 /// Says how many rows a section has. A bare number means that there are no others.
@@ -162,15 +184,13 @@ fn heading_suffix(report: &Report, section: Section, rows: usize) -> String {
 fn grouped_permissions(report: &Report) -> Vec<Value> {
     let mut all = Vec::new();
     for place in &report.places {
-        let mut rows: BTreeMap<(String, String), Vec<Value>> = BTreeMap::new();
-        for permission in permissions(place) {
-            let words = effective_in_words(permission);
-            let word =
-                |member: &str| words.get(member).filter(|v| !v.is_null()).map(text_of).unwrap_or_default();
-            let key = permission.get("permission").cloned().unwrap_or_default();
-            rows.entry((word("state"), word("from"))).or_default().push(key);
+        let mut rows: BTreeMap<(String, String), Vec<&PermissionKey>> = BTreeMap::new();
+        for it in &place.permissions {
+            rows.entry((state_name(it), source_name(it).unwrap_or_default()))
+                .or_default()
+                .push(&it.permission);
         }
-        let at = place.get("place");
+        let at = &place.place;
         if rows.is_empty() {
             all.push(json!({"place": at, "state": "nothing"}));
         }
@@ -181,70 +201,58 @@ fn grouped_permissions(report: &Report) -> Vec<Value> {
     all
 }
 
-fn permissions(place: &Value) -> &[Value] {
-    place.get("permissions").and_then(Value::as_array).map_or(&[], Vec::as_slice)
-}
-
 fn rows(report: &Report) -> Vec<Value> {
-    let user = &report.user;
+    let (name, display_name) = names_of(&report.user);
+    let whole = if let Account::Whole(user) = &report.user { Some(user) } else { None };
     let mut rows = vec![json!({
-        "section": Section::Account.csv_name(),
-        "what": user.get("username").or_else(|| user.get("id")), "state": user.get("status"),
-        "begins": user.get("created_at"), "detail": user.get("display_name"),
+        "section": Section::Account.csv_name(), "what": name, "state": whole.map(|user| user.status),
+        "begins": whole.and_then(|user| user.created_at), "detail": display_name,
     })];
     for section in report.gaps.affected_sections() {
         let row = |why| json!({"section": "not shown", "what": why, "detail": section.csv_name()});
         rows.extend(report.gaps.texts_of(section).map(row));
     }
     for group in &report.memberships {
+        rows.push(json!({"section": Section::Groups.csv_name(), "what": group.slug, "detail": group.name}));
+    }
+    for held @ HeldGrant { grant, .. } in &report.grants {
         rows.push(json!({
-            "section": Section::Groups.csv_name(), "what": group.get("slug"), "detail": group.get("name"),
+            "section": Section::Grants.csv_name(), "place": scope_name(&grant.scope),
+            "what": content_name(grant.role.as_ref(), grant.permissions.as_deref()), "state": grant.effect,
+            "through": through_name(held), "begins": grant.not_before, "ends": grant.expires_at,
+            "detail": reach_name(grant.affects, grant.child_types),
         }));
     }
-    for grant in &report.grants {
-        let words = grant_in_words(grant);
-        let group = grant.get("through").and_then(Value::as_str).map(|slug| format!("group:{slug}"));
+    for it in &report.eligibilities {
         rows.push(json!({
-            "section": Section::Grants.csv_name(),
-            "place": words.get("on"), "what": words.get("what"), "state": words.get("effect"),
-            "through": group.as_deref().unwrap_or(OWN_GRANT), "begins": words.get("not_before"),
-            "ends": words.get("expires_at"), "detail": words.get("reach"),
-        }));
-    }
-    for eligibility in &report.eligibilities {
-        let words = (ELIGIBILITY.view)(eligibility);
-        rows.push(json!({
-            "section": Section::Eligibilities.csv_name(), "place": words.get("scope"), "what": words.get("role"),
-            "through": words.get("who"), "detail": words.get("rules"),
+            "section": Section::Eligibilities.csv_name(), "place": it.scope, "what": it.role,
+            "through": it.subject.to_string(), "detail": terms_text(it),
         }));
     }
     for role in &report.roles {
-        rows.push(json!({
-            "section": Section::Roles.csv_name(), "what": role.get("slug"), "detail": role.get("permissions"),
-        }));
+        rows.push(
+            json!({"section": Section::Roles.csv_name(), "what": role.slug, "detail": role.permissions}),
+        );
     }
     for place in &report.places {
-        for permission in permissions(place) {
-            let words = effective_in_words(permission);
+        for it in &place.permissions {
             rows.push(json!({
-                "section": Section::Permissions.csv_name(),
-                "place": place.get("place"), "what": words.get("permission"),
-                "state": words.get("state"), "through": words.get("from"),
+                "section": Section::Permissions.csv_name(), "place": place.place, "what": it.permission,
+                "state": state_name(it), "through": source_name(it),
             }));
         }
     }
     for object in &report.owned {
-        let name = table_layouts::OBJECT_REF.name_of(object);
-        rows.push(json!({
-            "section": Section::Owned.csv_name(), "place": name, "what": name, "detail": object.get("name"),
-        }));
+        let name = format!("{}:{}", object.object_type, object.external_id);
+        rows.push(
+            json!({"section": Section::Owned.csv_name(), "place": name, "what": name, "detail": object.name}),
+        );
     }
     for token in &report.tokens {
-        let used = token.get("last_used").filter(|used| !used.is_null()).map(text_of);
         rows.push(json!({
-            "section": Section::Tokens.csv_name(), "what": token.get("name"), "begins": token.get("issued_at"),
-            "ends": token.get("expires_at"), "detail": token.get("permissions"),
-            "state": used.map(|used| format!("last used {used}")),
+            "section": Section::Tokens.csv_name(), "what": token.name, "begins": token.issued_at,
+            "ends": token.expires_at, "detail": token.permissions,
+            "state": token.last_used.map(|used| format!("last used {used}")),
         }));
     }
     rows

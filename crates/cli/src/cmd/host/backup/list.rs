@@ -4,7 +4,7 @@ use crate::{
     app::App,
     cmd::shared::place_verdict::PlaceVerdict,
     exit::{Exit, Failure, Outcome, error_chain},
-    output::{TableLayout, as_sent, column},
+    output::{OWN_ROWS, TableLayout, column},
 };
 use charter_events::Offset;
 use charter_replay_tools::backup::{BackupError, BadFile, Installation, KeptSegment, Place};
@@ -22,6 +22,7 @@ pub(super) struct Args {
 }
 
 const LAYOUT: TableLayout = TableLayout {
+    of: OWN_ROWS,
     columns: &[
         column("LOG", "/log_id"),
         column("KIND", "/kind"),
@@ -32,7 +33,7 @@ const LAYOUT: TableLayout = TableLayout {
         column("NAME", "/name"),
     ],
     name: "/name",
-    view: as_sent,
+    view: None,
 };
 
 /// Segments of one timeline that follow each other without a gap.

@@ -5,7 +5,7 @@ use crate::{
     app::App,
     cmd::shared::values::counted,
     exit::{Outcome, ResultExt},
-    output::{Format, TableLayout, as_sent, column},
+    output::{Format, OWN_ROWS, TableLayout, column},
 };
 use charter_acl::{AccessChange, Action, Applied, Cause, Plan, Record, WarningKind, some_of};
 use charter_events::suggested_command;
@@ -14,6 +14,7 @@ use serde_json::{Value, json};
 use std::{collections::BTreeMap, path::Path};
 
 const HISTORY: TableLayout = TableLayout {
+    of: OWN_ROWS,
     columns: &[
         column("ID", "/id"),
         column("TIME", "/at"),
@@ -22,7 +23,7 @@ const HISTORY: TableLayout = TableLayout {
         column("REASON", "/reason"),
     ],
     name: "/id",
-    view: as_sent,
+    view: None,
 };
 
 fn to_json(value: &impl Serialize) -> Outcome<Value> {

@@ -5,14 +5,14 @@ use crate::{
     client::Client,
     cmd::shared::{args::LimitArgs, lists::list},
     exit::{Exit, Failure, Outcome},
-    output::{TableLayout, as_sent, as_table, column, text_of},
+    output::{TableLayout, as_table, column, rows_of, text_of},
 };
 use charter_api_types::{AppDetails, AppDifference, AppVersion, CollectRequest, CollectResult, List};
 use charter_deploy_bucket::{AppName, VersionId};
 use charter_server::input::parse_seconds;
-use serde_json::Value;
 
 const APP: TableLayout = TableLayout {
+    of: "AppSummary",
     columns: &[
         column("APP", "/name"),
         column("VERSION", "/version"),
@@ -20,10 +20,11 @@ const APP: TableLayout = TableLayout {
         column("SINCE", "/switched_at"),
     ],
     name: "/name",
-    view: as_sent,
+    view: None,
 };
 
 const SWITCH: TableLayout = TableLayout {
+    of: "AppSwitch",
     columns: &[
         column("SEQUENCE", "/sequence"),
         column("VERSION", "/version"),
@@ -34,10 +35,11 @@ const SWITCH: TableLayout = TableLayout {
         column("REASON", "/reason"),
     ],
     name: "/version",
-    view: as_sent,
+    view: None,
 };
 
 const CLASS: TableLayout = TableLayout {
+    of: "AppClass",
     columns: &[
         column("CLASS", "/name"),
         column("ACCESS", "/access"),
@@ -45,10 +47,11 @@ const CLASS: TableLayout = TableLayout {
         column("COMPONENT", "/component"),
     ],
     name: "/name",
-    view: as_sent,
+    view: None,
 };
 
 const NODE: TableLayout = TableLayout {
+    of: "AppNode",
     columns: &[
         column("NODE", "/name"),
         column("VERSION", "/version"),
@@ -58,7 +61,7 @@ const NODE: TableLayout = TableLayout {
         column("PROBLEM", "/problem").if_set(),
     ],
     name: "/name",
-    view: as_sent,
+    view: None,
 };
 
 #[derive(Debug, clap::Subcommand)]
@@ -120,8 +123,9 @@ pub(super) async fn run(app: &App, verb: Verb) -> Outcome {
         }
         Verb::Show { app: name, id: None } => show(app, client, &name).await?,
         Verb::Show { app: name, id: Some(id) } => {
-            let body = client.get(&format!("/apps/{name}/versions/{id}"), &[]).await?.body;
-            app.out.value(&body, || table(&CLASS, &body, "/classes"))?;
+            let response = client.get(&format!("/apps/{name}/versions/{id}"), &[]).await?;
+            let classes = table(&CLASS, &response.parse::<AppVersion>()?.classes)?;
+            app.out.value(&response.body, || classes)?;
         }
         Verb::Diff { app: name, from, to } => diff(app, client, &name, from, to).await?,
         Verb::Collect { app: name, keep, older_than } => {
@@ -141,14 +145,12 @@ async fn show(app: &App, client: &Client, name: &AppName) -> Outcome<()> {
             "warning: the log has reached sequence {recorded_sequence}, so the bucket has lost deploys: deploy again"
         ));
     }
+    let Some(AppVersion { version, classes, .. }) = current else {
+        return app.out.value(&response.body, || format!("{name} has no version."));
+    };
+    let classes = table(&CLASS, &classes)?;
+    let nodes = if nodes.is_empty() { "No node runs it.".to_owned() } else { table(&NODE, &nodes)? };
     app.out.value(&response.body, || {
-        let Some(AppVersion { version, .. }) = current else { return format!("{name} has no version.") };
-        let classes = table(&CLASS, &response.body, "/current/classes");
-        let nodes = if nodes.is_empty() {
-            "No node runs it.".to_owned()
-        } else {
-            table(&NODE, &response.body, "/nodes")
-        };
         format!("{name} is at version {} (sequence {sequence}).\n\n{classes}\n\n{nodes}", printable(&version))
     })
 }
@@ -173,7 +175,7 @@ async fn diff(
     if differences.items.is_empty() {
         app.out.note("The versions have the same classes, rules and values.");
     }
-    app.out.value(response.body.get("items").unwrap_or(&Value::Null), || lines(&differences.items))
+    app.out.value(&response.items()?.into(), || lines(&differences.items))
 }
 
 async fn collect(app: &App, client: &Client, name: &AppName, request: &CollectRequest) -> Outcome<()> {
@@ -190,9 +192,8 @@ async fn collect(app: &App, client: &Client, name: &AppName, request: &CollectRe
     })
 }
 
-fn table(layout: &TableLayout, body: &Value, pointer: &str) -> String {
-    let rows = body.pointer(pointer).and_then(Value::as_array).map(Vec::as_slice).unwrap_or_default();
-    as_table(layout, rows).trim_end().to_owned()
+fn table(layout: &TableLayout, items: &[impl serde::Serialize]) -> Outcome<String> {
+    Ok(as_table(layout, &rows_of(items))?.trim_end().to_owned())
 }
 
 /// Returns one line for each difference.

@@ -3,21 +3,21 @@
 use super::listed;
 use crate::{
     app::App,
-    client::{Client, route},
-    cmd::shared::{
-        table_layouts::USER_REF,
-        values::{counted, is_true},
-    },
+    client::{Client, route, typed},
+    cmd::shared::{table_layouts::USER_REF, values::counted},
     example::example,
     exit::{Exit, Failure, Outcome},
-    output::{Format, Out, TableLayout, as_sent, column},
+    output::{Format, OWN_ROWS, Out, TableLayout, column},
 };
+use charter_api_types::{Grant, Group, User, UserStatus};
+use serde::de::DeserializeOwned;
 use serde_json::{Map, Value};
 
 /// How many members one line of a group has, so that a spreadsheet can hold its cell.
 const MEMBERS_PER_LINE_MAX: usize = 200;
 
 const USERS: TableLayout = TableLayout {
+    of: OWN_ROWS,
     columns: &[
         column("USERNAME", "/username"),
         column("KIND", "/kind"),
@@ -28,16 +28,18 @@ const USERS: TableLayout = TableLayout {
         column("STATUS", "/status"),
     ],
     name: "/username",
-    view: as_sent,
+    view: None,
 };
 
 const GROUPS: TableLayout = TableLayout {
+    of: OWN_ROWS,
     columns: &[column("SLUG", "/slug"), column("NAME", "/name"), column("MEMBERS", "/members")],
     name: "/slug",
-    view: as_sent,
+    view: None,
 };
 
 const GRANTS: TableLayout = TableLayout {
+    of: OWN_ROWS,
     columns: &[
         column("SUBJECT", "/subject"),
         column("ROLE", "/role"),
@@ -50,7 +52,7 @@ const GRANTS: TableLayout = TableLayout {
         column("CHILD_TYPES", "/child_types"),
     ],
     name: "/subject",
-    view: as_sent,
+    view: None,
 };
 
 #[derive(Debug, clap::Subcommand)]
@@ -69,7 +71,7 @@ pub(crate) async fn run(app: &App, verb: Verb) -> Outcome {
     let (layout, mut rows) = match verb {
         Verb::Users => (USERS, users(app, &client).await?),
         Verb::Groups => (GROUPS, groups(&client).await?),
-        Verb::Grants => (GRANTS, lines(&client, "/grants", listed::grant).await?),
+        Verb::Grants => (GRANTS, grants(&client).await?),
     };
     let is_incomplete =
         matches!(verb, Verb::Grants) && client.list("/grants", &[], 1).await?.may_hide_rows != Some(false);
@@ -87,45 +89,49 @@ pub(crate) async fn run(app: &App, verb: Verb) -> Outcome {
 
 type Members = Map<String, Value>;
 
-async fn lines(
+async fn lines<T: DeserializeOwned>(
     client: &Client,
     path: &str,
+    is_exported: fn(&T) -> bool,
     convert: fn(&mut Members) -> Result<(), String>,
-) -> Outcome<Vec<Members>> {
+) -> Outcome<Vec<(T, Members)>> {
     let mut lines = Vec::new();
     for row in client.list(path, &[], usize::MAX).await?.rows {
-        let is_deleted =
-            matches!(row.get("status").and_then(Value::as_str), Some("erased" | "awaiting_deletion"));
-        if !is_deleted
-            && !is_true(&row, "owner_grant")
-            && !is_true(&row, "built_in")
+        let resource = typed(&row)?;
+        if is_exported(&resource)
             && let Value::Object(mut line) = row
         {
             convert(&mut line).map_err(Failure::error)?;
             line.retain(|_, value| !value.is_null());
-            lines.push(line);
+            lines.push((resource, line));
         }
     }
     Ok(lines)
 }
 
+async fn grants(client: &Client) -> Outcome<Vec<Members>> {
+    let is_issued = |grant: &Grant| !grant.owner_grant;
+    Ok(lines(client, "/grants", is_issued, listed::grant).await?.into_iter().map(|(_, line)| line).collect())
+}
+
 /// An import would make an integration's users people of the installation.
 async fn users(app: &App, client: &Client) -> Outcome<Vec<Members>> {
-    let all = lines(client, "/users", listed::user).await?;
-    let (left_out, own): (Vec<_>, Vec<_>) =
-        all.into_iter().partition(|user| user.contains_key("integration"));
+    let is_kept = |user: &User| !matches!(user.status, UserStatus::Erased | UserStatus::AwaitingDeletion);
+    let all = lines(client, "/users", is_kept, listed::user).await?;
+    let (left_out, own): (Vec<_>, Vec<_>) = all.into_iter().partition(|(user, _)| user.integration.is_some());
     if !left_out.is_empty() {
         let count = counted(left_out.len(), "user");
         app.out.warn(&format!("the export leaves out {count} of integrations, which mirror their own"));
     }
-    Ok(own)
+    Ok(own.into_iter().map(|(_, line)| line).collect())
 }
 
 async fn groups(client: &Client) -> Outcome<Vec<Members>> {
     let mut all = Vec::new();
-    for mut group in lines(client, "/groups", listed::group).await? {
-        let slug = group.get("slug").and_then(Value::as_str).unwrap_or_default();
-        let members = client.list(&route(&["groups", slug, "members"])?, &[], usize::MAX).await?.rows;
+    for (Group { slug, .. }, mut group) in
+        lines(client, "/groups", |it: &Group| !it.built_in, listed::group).await?
+    {
+        let members = client.list(&route(&["groups", &slug, "members"])?, &[], usize::MAX).await?.rows;
         for part in members.chunks(MEMBERS_PER_LINE_MAX) {
             group.insert("members".to_owned(), part.iter().map(|user| USER_REF.name_of(user)).collect());
             all.push(group.clone());

@@ -1,31 +1,26 @@
 //! Imports grants from a file. A grant that exists already is left unchanged. One that differs only in its times is
-//! replaced with `--update`.
+//! replaced with `--update`, unless the file states it too.
 
-use super::{ImportContext, ImportKind, LineKind, ReportedLine, listed, report::LineResult};
-use crate::{
-    app::warnings_of,
-    client::route,
-    cmd::manage::grant::subject_ref,
-    exit::{Outcome, ResultExt},
+use super::{
+    Args, ImportContext, LineKind, ReportedLine,
+    access::AccessImport,
+    file, listed,
+    report::{Entry, LineResult, Report},
+    requests::{Tried, parts},
 };
-use charter_api_types::{Grant, GrantCreate};
+use crate::{
+    app::App,
+    cmd::{manage::grant::subject_ref, shared::times::now},
+    exit::{Failure, Outcome},
+};
+use charter_api_types::{ChangeItem, GrantCreate, ItemOutcome, ItemResult};
 use charter_events::{Affects, ChildTypes, Effect, PermissionKey, Timestamp};
 use charter_import_files::Columns;
-use reqwest::Method;
 use serde::Deserialize;
 use serde_json::{Map, Value};
-use std::collections::{BTreeSet, HashSet};
+use std::collections::HashMap;
 
-/// When a grant begins and ends.
-type Period = (Option<Timestamp>, Option<Timestamp>);
-
-#[derive(Default)]
-pub(super) struct Grants {
-    /// What the file asks for. One line never replaces the grant of another.
-    in_file: HashSet<(String, Period)>,
-    /// The subjects that may get allows.
-    admitted: HashSet<String>,
-}
+pub(super) struct Grants;
 
 /// A line that describes a grant.
 #[derive(Debug, Deserialize)]
@@ -51,34 +46,22 @@ pub(super) struct Line {
 }
 
 impl Line {
-    /// Whether a grant to the same subject on the same scope does the same, at some of the same time.
-    fn overlaps(&self, grant: &Grant) -> bool {
-        let same_content = match (&self.role, &grant.role) {
-            (Some(name), Some(role)) => *name == role.slug || *name == role.id.to_string(),
-            (None, None) => {
-                BTreeSet::from_iter(self.permissions.iter().flatten())
-                    == grant.permissions.iter().flatten().collect()
-            }
-            _ => false,
-        };
-        let is_before = |start: Option<Timestamp>, end: Option<Timestamp>| {
-            start.zip(end).is_none_or(|(start, end)| start < end)
-        };
-        same_content
-            && (grant.effect, grant.affects, grant.child_types)
-                == (
-                    self.effect.unwrap_or_default(),
-                    self.affects.unwrap_or_default(),
-                    self.child_types.unwrap_or_default(),
-                )
-            && is_before(self.not_before, grant.expires_at)
-            && is_before(grant.not_before, self.expires_at)
-    }
-
     /// Says what a new grant does, so that an empty cell or a missing column is noticed.
     fn extent(&self) -> String {
         let place = if self.request().scope == "global" { " on the whole platform" } else { "" };
         format!("{}{place}, {}", self.effect.unwrap_or_default().as_str(), end_in_words(self.expires_at))
+    }
+
+    fn result(&self, result: &ItemResult, update: bool) -> LineResult {
+        match result.outcome {
+            ItemOutcome::Created => LineResult::created().with(Some(self.extent())),
+            ItemOutcome::Changed if !update => LineResult::differs(&result.changed),
+            ItemOutcome::Changed => LineResult::of(result).with(Some(format!("now {}", self.extent()))),
+            _ if self.expires_at.is_some_and(|end| end <= now()) => {
+                LineResult::skipped("its end has passed, so it gives nothing".to_owned())
+            }
+            _ => LineResult::of(result),
+        }
     }
 
     fn request(&self) -> GrantCreate {
@@ -120,90 +103,53 @@ impl LineKind for Grants {
     }
 }
 
-impl ImportKind for Grants {
-    type Line = Line;
-
-    fn announce(&mut self, line: &Line) {
-        self.in_file.insert((line.name(), (line.not_before, line.expires_at)));
-    }
-
-    async fn import_line(&mut self, context: &ImportContext, line: &Line) -> Outcome<LineResult> {
-        let overlapping = overlapping(context, line).await?;
-        if overlapping.iter().any(|grant| grant.owner_grant) && line.expires_at.is_none() {
-            return Ok(LineResult::unchanged());
-        }
-        let outdated: Vec<_> = overlapping
-            .iter()
-            .filter(|grant| !self.in_file.contains(&(line.name(), (grant.not_before, grant.expires_at))))
-            .collect();
-        let times = |grant: &&Grant| {
-            let start = grant.not_before.map(|start| format!("from {start} ")).unwrap_or_default();
-            format!("so far {start}{}", end_in_words(grant.expires_at))
-        };
-        let differing: Vec<_> = outdated.iter().map(times).collect();
-        if !outdated.is_empty() && !context.update {
-            return Ok(LineResult::differs(&differing));
-        }
-        let exists = outdated.len() < overlapping.len();
-        if !exists && line.effect.unwrap_or_default() == Effect::Allow {
-            self.require_not_offboarded(context, &subject_ref(&line.subject)).await?;
-        }
-        // The new grant comes first, so that neither an allow nor a deny has a gap.
-        let (result, warnings) = match context.client.post("/grants", &line.request()).await {
-            Err(failure) if failure.code.as_deref() == Some("already_granted") => {
-                (LineResult::unchanged(), Vec::new())
+/// Imports the lines of a file, all of which are valid.
+pub(super) async fn import(app: &App, args: &Args, lines: Vec<file::Line<Line>>) -> Outcome {
+    let context = ImportContext::new(app, args)?;
+    let lines =
+        side_by_side(lines.into_iter().filter_map(|line| Some((line.number, line.read.ok()?))).collect());
+    let items: Vec<ChangeItem> = lines.iter().map(|(_, line)| line.request().into()).collect();
+    let parts = parts(&items);
+    let mut tried: Vec<Tried> = items.into_iter().map(|item| Tried { item, result: None }).collect();
+    let bar = app.out.progress("importing", Some(lines.len() as u64));
+    let mut import = AccessImport::default();
+    let mut warnings = Vec::new();
+    let mut stopped = None;
+    for part in parts {
+        bar.set_position(part.start as u64);
+        match import.import(&context, None, tried.get_mut(part).unwrap_or_default()).await {
+            Ok(of_part) => warnings.extend(of_part),
+            Err(failure) => {
+                if let Some(first) = tried.iter_mut().find(|tried| tried.result.is_none()) {
+                    first.result = Some(Err(Failure::new(failure.exit, failure.message.clone())));
+                }
+                stopped = Some(failure);
+                break;
             }
-            sent => {
-                let warnings = sent.iter().flat_map(|issued| warnings_of(&issued.body)).collect();
-                context.accept_preview(sent)?;
-                (LineResult::created().with(Some(line.extent())), warnings)
-            }
-        };
-        let ended: Vec<_> = outdated.iter().map(|grant| grant.id.to_string()).collect();
-        for id in &ended {
-            context.accept_preview(context.client.send(Method::DELETE, &route(&["grants", id])?).await)?;
         }
-        let result = if ended.is_empty() {
-            result
-        } else {
-            LineResult::changed(&differing).with(Some(format!("now {}", line.extent())))
-        };
-        Ok(warnings
-            .into_iter()
-            .filter(|warning| !ended.iter().any(|id| warning.contains(id)))
-            .map(Some)
-            .fold(result, LineResult::with))
     }
+    bar.finish();
+    let mut report = Report::new(Line::WHAT, args.dry_run);
+    for ((number, line), Tried { result, .. }) in lines.into_iter().zip(tried) {
+        report.add(match result {
+            Some(result) => Entry::of(number, line.name(), result.map(|it| line.result(&it, args.update))),
+            None => Entry::not_tried(number, line.name()),
+        });
+    }
+    report.sort_by_line();
+    report.print(app)?;
+    warnings.iter().for_each(|warning| app.out.warn(&format!("warning: {warning}")));
+    report.exit_unless_stopped(stopped)
 }
 
-impl Grants {
-    async fn require_not_offboarded(&mut self, context: &ImportContext, subject: &str) -> Outcome<()> {
-        let Some(name) = subject.strip_prefix("user:").filter(|_| !self.admitted.contains(subject)) else {
-            return Ok(());
-        };
-        match context.client.get(&route(&["users", name])?, &[]).await {
-            Ok(user) => context.require_not_offboarded(&user)?,
-            // A caller may issue grants without reading users. An unknown name is reported when the grant is sent.
-            Err(failure) if matches!(failure.status, Some(403 | 404)) => {}
-            Err(failure) => return Err(failure),
-        }
-        self.admitted.insert(subject.to_owned());
-        Ok(())
-    }
-}
-
-async fn overlapping(context: &ImportContext, line: &Line) -> Outcome<Vec<Grant>> {
-    let GrantCreate { subject, scope, .. } = line.request();
-    let rows =
-        match context.client.list("/grants", &[("subject", subject), ("scope", scope)], usize::MAX).await {
-            Ok(found) => found.rows,
-            // A caller may issue grants without reading them. An unknown name is reported when the grant is sent.
-            Err(failure) if matches!(failure.status, Some(403 | 404)) => Vec::new(),
-            Err(failure) => return Err(failure),
-        };
-    let grants: Vec<Grant> =
-        serde_json::from_value(rows.into()).context("understand the server's response")?;
-    Ok(grants.into_iter().filter(|grant| line.overlaps(grant)).collect())
+/// Moves the lines with the same subject and scope behind the first of them, so that one request has them all.
+fn side_by_side(mut lines: Vec<(u64, Line)>) -> Vec<(u64, Line)> {
+    let mut first_lines = HashMap::new();
+    lines.sort_by_cached_key(|(number, line)| {
+        let GrantCreate { subject, scope, .. } = line.request();
+        *first_lines.entry((subject, scope)).or_insert(*number)
+    });
+    lines
 }
 
 fn end_in_words(end: Option<Timestamp>) -> String {

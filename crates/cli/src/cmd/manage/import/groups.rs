@@ -2,26 +2,35 @@
 //! file lacks.
 
 use super::{
-    ImportContext, LineKind, ReportedLine, is_fatal, listed, origin::StoredOrigin, report::LineResult,
+    ImportContext, LineKind, ReportedLine,
+    access::{AccessImport, outcome_of},
+    listed,
+    origin::StoredOrigin,
+    report::LineResult,
+    requests::{Sender, Tried, parts},
 };
 use crate::{
     client::{ApiResponse, route},
-    exit::{Exit, Failure, Outcome},
+    exit::{Exit, Failure, Outcome, ResultExt},
 };
+use charter_api_types::{ChangeItem, Group, GroupCreate, GroupItem, GroupPatch, ItemOutcome, MemberItem};
 use charter_events::{DisplayName, QualifiedSlug, suggested_command, unicode::composed};
 use charter_import_files::Columns;
-use reqwest::Method;
 use serde::Deserialize;
-use serde_json::{Map, Value, json};
-use std::collections::{HashMap, HashSet};
-
-const MEMBERS_MAX: usize = 100_000;
+use serde_json::{Map, Value};
+use std::{
+    collections::{HashMap, HashSet},
+    ops::Range,
+};
 
 /// Imports groups. A group may occur in several lines, each with some of its members.
 #[derive(Default)]
 pub(super) struct Groups {
-    /// The members of the groups met so far, by username and by id.
-    members: HashMap<QualifiedSlug, HashSet<String>>,
+    memberships: AccessImport,
+    /// The groups that earlier lines of a preview would have created.
+    previewed_groups: HashSet<QualifiedSlug>,
+    /// The members whom earlier lines have added, or would have added.
+    added: HashSet<(QualifiedSlug, String)>,
     /// The groups that this import has created or linked, with the origin that it gave them. A preview stores nothing,
     /// and a caller may not be allowed to store an origin.
     linked: HashMap<QualifiedSlug, StoredOrigin>,
@@ -86,18 +95,19 @@ impl Groups {
             }
             Err(failure) => return Err(failure),
         };
+        let group: Group = current.parse()?;
         let mut result = LineResult::unchanged();
         if let Some(listed) = change.origin.as_ref().filter(|_| !change.is_chosen) {
-            let stored = text(&current, "external_id").map(StoredOrigin::parse);
+            let stored = group.external_id.as_deref().map(StoredOrigin::parse);
             let stored = self.linked.get(&change.slug).cloned().or(stored);
             if stored.as_ref().is_some_and(|stored| !stored.is_same_group(listed)) {
                 return Err(other_origin(&change.slug));
             }
             // Imports before release 0.5.0 stored no origin, so the importing account's own group may lack it.
-            let is_own_unlinked = stored.is_none() && is_created_by_caller(&current);
+            let is_own_unlinked = stored.is_none() && group.created_by_caller == Some(true);
             let may_link = context.update || is_own_unlinked;
             if stored.is_none() && !may_link {
-                return self.wait_for_link(context, change).await;
+                return wait_for_link(context, change).await;
             }
             let origin = stored.as_ref().map_or_else(|| listed.clone(), |stored| stored.updated_by(listed));
             if may_link && stored.as_ref() != Some(&origin) {
@@ -113,16 +123,15 @@ impl Groups {
     }
 
     async fn create(&mut self, context: &ImportContext, change: &Change) -> Outcome<LineResult> {
-        if self.members.contains_key(&change.slug) {
-            // An earlier line of a dry run would have created it.
+        if context.dry_run() && !self.previewed_groups.insert(change.slug.clone()) {
             return Ok(LineResult::unchanged());
         }
-        let body = json!({"slug": change.slug, "name": change.name});
+        let mut body = GroupCreate::new(change.slug.clone());
+        body.name.clone_from(&change.name);
         let mut created = match context.client.post("/groups", &body).await {
             Ok(created) => Some(created),
             previewed => context.accept_preview(previewed).map(|()| None)?,
         };
-        self.members.insert(change.slug.clone(), HashSet::new());
         let Some(origin) = change.origin.clone() else { return Ok(LineResult::created()) };
         Ok(LineResult::created().with(self.link(context, &change.slug, origin, created.as_mut()).await?))
     }
@@ -137,7 +146,9 @@ impl Groups {
     ) -> Outcome<Option<String>> {
         let mut remark = None;
         if let Some(current) = current {
-            let patch = json!({"external_id": origin.to_external_id()});
+            let mut patch = GroupPatch::default();
+            patch.external_id =
+                Some(Some(origin.to_external_id().parse().context("store the group's origin")?));
             match context.client.patch(&route(&["groups", &slug.to_string()])?, current, &patch).await {
                 Ok(changed) => *current = changed,
                 Err(failure) if failure.status == Some(403) => {
@@ -150,113 +161,76 @@ impl Groups {
         Ok(remark)
     }
 
-    /// Another user's group that has only its slug in common with a directory's group may be another group, with other
-    /// access.
-    async fn wait_for_link(&mut self, context: &ImportContext, change: &Change) -> Outcome<LineResult> {
-        let members = self.members_of(context, &change.slug).await?;
-        let new: Vec<&str> =
-            change.members.iter().filter(|name| !members.contains(*name)).map(String::as_str).collect();
-        if new.is_empty() {
-            return Ok(LineResult::unchanged());
-        }
-        Ok(LineResult::needs_update(format!(
-            "the group exists, and may be another group: `--update` links it to the directory's group and adds {}",
-            new.join(", ")
-        )))
-    }
-
     /// Adds the members of a line. A member who is refused does not keep the others out.
     async fn add_all(&mut self, context: &ImportContext, change: &Change) -> Outcome<LineResult> {
+        let is_previewed = self.previewed_groups.contains(&change.slug);
+        let needed = is_previewed.then(|| ChangeItem::from(GroupItem::new(change.slug.clone())));
+        let (mut tried, parts) = member_items(change);
+        let mut stopped = None;
+        for part in parts {
+            let part = tried.get_mut(part).unwrap_or_default();
+            if let Err(failure) = self.memberships.import(context, needed.as_ref(), part).await {
+                stopped = Some(failure);
+                break;
+            }
+        }
         let mut added = Vec::new();
-        let mut refusal: Option<Failure> = None;
-        for member in &change.members {
-            match self.add(context, &change.slug, member).await {
-                Ok(is_new) => added.extend(is_new.then_some(member.as_str())),
-                Err(failure) => {
-                    let is_last = is_fatal(&failure);
-                    let before =
-                        refusal.as_ref().map(|earlier| format!("{}; ", earlier.message)).unwrap_or_default();
-                    let message = format!("{before}{member}: {}", failure.message);
-                    refusal = Some(Failure { message, ..refusal.filter(|_| !is_last).unwrap_or(failure) });
-                    if is_last {
-                        break;
-                    }
+        let mut refusals = Vec::new();
+        for (member, Tried { result, .. }) in change.members.iter().zip(tried) {
+            match result {
+                Some(Ok(result)) if result.outcome != ItemOutcome::Unchanged => {
+                    added.extend(
+                        self.added.insert((change.slug.clone(), member.clone())).then_some(member.as_str()),
+                    );
                 }
+                Some(Err(refusal)) => {
+                    refusals.push(Failure { message: format!("{member}: {}", refusal.message), ..refusal });
+                }
+                Some(Ok(_)) | None => {}
             }
         }
         let added = added.join(", ");
-        match refusal {
+        let mut details: Vec<String> = refusals.iter().chain(&stopped).map(|it| it.message.clone()).collect();
+        details.extend((!added.is_empty()).then(|| format!("added: {added}")));
+        match stopped.or(refusals.into_iter().next()) {
             None if added.is_empty() => Ok(LineResult::unchanged()),
             None => Ok(LineResult::changed(&[format!("members: {added}")])),
-            Some(refusal) if added.is_empty() => Err(refusal),
-            Some(refusal) => {
-                Err(Failure { message: format!("{}; added: {added}", refusal.message), ..refusal })
-            }
+            Some(failure) => Err(Failure { message: details.join("; "), ..failure }),
         }
-    }
-
-    async fn members_of(
-        &mut self,
-        context: &ImportContext,
-        group: &QualifiedSlug,
-    ) -> Outcome<&mut HashSet<String>> {
-        if !self.members.contains_key(group) {
-            let at = route(&["groups", &group.to_string(), "members"])?;
-            // A caller who may add members may not be allowed to read them. Every member is sent then.
-            let rows = match context.client.list(&at, &[], MEMBERS_MAX).await {
-                Ok(found) => found.rows,
-                Err(failure) if failure.status == Some(403) => Vec::new(),
-                Err(failure) => return Err(failure),
-            };
-            let text = |row: &Value, member: &str| row.get(member).and_then(Value::as_str).map(str::to_owned);
-            let names = rows.iter().flat_map(|row| [text(row, "id"), text(row, "username")]).flatten();
-            self.members.insert(group.clone(), names.collect());
-        }
-        Ok(self.members.entry(group.clone()).or_default())
-    }
-
-    /// Adds a member. Returns false if the user is one already.
-    async fn add(&mut self, context: &ImportContext, group: &QualifiedSlug, member: &str) -> Outcome<bool> {
-        let known = self.members_of(context, group).await?;
-        if known.contains(member) {
-            return Ok(false);
-        }
-        // The file may name the user by external id. And in a dry run, only this request checks a member of a group
-        // that does not exist yet.
-        let user = match context.client.get(&route(&["users", member])?, &[]).await {
-            Ok(user) => Some(user),
-            Err(failure) if failure.status == Some(403) => None,
-            Err(failure) => return Err(failure),
-        };
-        let id = user.as_ref().and_then(|user| text(user, "id")).unwrap_or(member).to_owned();
-        if known.contains(&id) {
-            return Ok(false);
-        }
-        user.iter().try_for_each(|user| context.require_not_offboarded(user))?;
-        let sent = context
-            .client
-            .send(Method::PUT, &route(&["groups", &group.to_string(), "members", member])?)
-            .await;
-        match sent {
-            Err(failure) if context.dry_run() && failure.status == Some(404) => {}
-            sent => context.accept_preview(sent)?,
-        }
-        known.extend([member.to_owned(), id]);
-        Ok(true)
     }
 }
 
-fn text<'a>(resource: &'a ApiResponse, member: &str) -> Option<&'a str> {
-    resource.body.get(member).and_then(Value::as_str)
+/// Returns the items for the members of a line, and their division into requests.
+fn member_items(change: &Change) -> (Vec<Tried>, Vec<Range<usize>>) {
+    let item = |member: &String| MemberItem::of_group(change.slug.to_string(), member).into();
+    let items: Vec<ChangeItem> = change.members.iter().map(item).collect();
+    let parts = parts(&items);
+    (items.into_iter().map(|item| Tried { item, result: None }).collect(), parts)
 }
 
-fn is_created_by_caller(group: &ApiResponse) -> bool {
-    group.body.get("created_by_caller") == Some(&Value::Bool(true))
+/// Another user's group that has only its slug in common with a directory's group may be another group, with other
+/// access.
+async fn wait_for_link(context: &ImportContext, change: &Change) -> Outcome<LineResult> {
+    let (mut tried, parts) = member_items(change);
+    let trial = Sender { client: &context.client, needed: None, dry_run: true };
+    for part in parts {
+        trial.send_each(tried.get_mut(part).into_iter().flatten().collect()).await?;
+    }
+    let new =
+        change.members.iter().zip(&tried).filter(|(_, it)| outcome_of(it) != Some(ItemOutcome::Unchanged));
+    let new: Vec<&str> = new.map(|(member, _)| member.as_str()).collect();
+    if new.is_empty() {
+        return Ok(LineResult::unchanged());
+    }
+    Ok(LineResult::needs_update(format!(
+        "the group exists, and may be another group: `--update` links it to the directory's group and adds {}",
+        new.join(", ")
+    )))
 }
 
 async fn rename(context: &ImportContext, change: &Change, current: &ApiResponse) -> Outcome<LineResult> {
-    let stored = text(current, "name").map(composed);
-    let Some(name) = change.name.as_ref().filter(|name| Some(composed(name.as_str())) != stored) else {
+    let stored = current.parse::<Group>()?.name;
+    let Some(name) = change.name.as_ref().filter(|name| composed(name.as_str()) != composed(&stored)) else {
         return Ok(LineResult::unchanged());
     };
     let differing = ["name".to_owned()];
@@ -264,7 +238,9 @@ async fn rename(context: &ImportContext, change: &Change, current: &ApiResponse)
         return Ok(LineResult::differs(&differing));
     }
     let at = route(&["groups", &change.slug.to_string()])?;
-    context.accept_preview(context.client.patch(&at, current, &json!({"name": name})).await)?;
+    let mut patch = GroupPatch::default();
+    patch.name = Some(name.clone());
+    context.accept_preview(context.client.patch(&at, current, &patch).await)?;
     Ok(LineResult::changed(&differing))
 }
 

@@ -6,6 +6,7 @@ use super::{
     listed, report::LineResult, users,
 };
 use crate::{app::App, client::route, exit::Outcome};
+use charter_api_types::{User, UserStatus};
 use charter_events::{ExternalId, Slug};
 use charter_import_files::Columns;
 use charter_people_lists::Person;
@@ -82,21 +83,21 @@ impl ImportKind for Suspensions {
 
     async fn import_line(&mut self, context: &ImportContext, username: &Slug) -> Outcome<LineResult> {
         let user = match context.client.get(&route(&["users", username.as_str()])?, &[]).await {
-            Ok(user) => user.body,
+            Ok(user) => user.parse::<User>()?,
             Err(failure) if failure.status == Some(404) => return Ok(LineResult::unchanged()),
             Err(failure) => return Err(failure),
         };
-        let text = |member: &str| user.get(member).and_then(Value::as_str);
+
         // The name may be the external id of another user.
-        if text("username") != Some(username.as_str()) {
+        if user.username.as_deref() != Some(username.as_str()) {
             return Ok(LineResult::unchanged());
         }
-        match text("status") {
-            Some("active" | "invited") => {
+        match user.status {
+            UserStatus::Active | UserStatus::Invited => {
                 users::suspend(context, username.as_str()).await?;
                 return Ok(LineResult::changed(&["status".to_owned()]));
             }
-            Some("suspended") => users::repeat_suspension(context, username.as_str()).await?,
+            UserStatus::Suspended => users::repeat_suspension(context, username.as_str()).await?,
             _ => {}
         }
         Ok(LineResult::unchanged())

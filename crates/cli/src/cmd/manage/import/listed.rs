@@ -1,8 +1,10 @@
 //! Converts what lists show to lines of an import: users and groups in JSON, and grants in JSON or CSV. Only members
 //! that are known to be derived are dropped: an unknown one may be a mistyped `expires_at`.
 
-use crate::cmd::shared::table_layouts::grant_in_words;
+use crate::cmd::shared::row_words::scope_name;
+use charter_api_types::{RoleRef, ScopeRef, SubjectRef};
 use charter_import_files::list_items;
+use serde::de::DeserializeOwned;
 use serde_json::{Map, Value};
 
 type Members = Map<String, Value>;
@@ -40,7 +42,7 @@ pub(super) fn group(group: &mut Members) -> Result<(), String> {
 pub(super) fn grant(grant: &mut Members) -> Result<(), String> {
     remove(grant, &["incomplete"]);
     if grant.get("subject").is_some_and(Value::is_object) {
-        grant_from_json(grant);
+        grant_from_json(grant)?;
     } else {
         grant_from_csv(grant)?;
     }
@@ -60,15 +62,19 @@ pub(super) fn grant(grant: &mut Members) -> Result<(), String> {
     Ok(())
 }
 
-fn grant_from_json(grant: &mut Members) {
-    let listed = Value::Object(grant.clone());
-    let words = grant_in_words(&listed);
-    for (member, value) in
-        [("subject", words.get("to")), ("scope", words.get("on")), ("role", listed.pointer("/role/slug"))]
-    {
-        grant.insert(member.to_owned(), value.cloned().unwrap_or_default());
+fn grant_from_json(grant: &mut Members) -> Result<(), String> {
+    fn described<T: DeserializeOwned>(grant: &Members, member: &str) -> Result<T, String> {
+        T::deserialize(grant.get(member).unwrap_or(&Value::Null))
+            .map_err(|error| format!("{member}: {error}"))
     }
+    let subject: SubjectRef = described(grant, "subject")?;
+    let scope: ScopeRef = described(grant, "scope")?;
+    let role: Option<RoleRef> = described(grant, "role")?;
+    grant.insert("subject".to_owned(), subject.to_string().into());
+    grant.insert("scope".to_owned(), scope_name(&scope).into());
+    grant.insert("role".to_owned(), role.map(|role| role.slug).into());
     remove(grant, &["id", "live", "active", "owner_grant", "issued_at", "issued_by", "changed_at"]);
+    Ok(())
 }
 
 fn grant_from_csv(grant: &mut Members) -> Result<(), String> {

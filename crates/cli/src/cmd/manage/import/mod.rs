@@ -3,6 +3,7 @@
 //! Without `--update` it only adds, so the same file can be imported again.
 //! Owns which lines are sent in which order; each kind of line is handled in its own file.
 
+mod access;
 mod directory;
 pub(crate) mod export;
 mod file;
@@ -13,6 +14,7 @@ mod listed;
 mod objects;
 mod origin;
 mod report;
+mod requests;
 mod rewritten_keys;
 mod source;
 mod users;
@@ -20,11 +22,11 @@ mod users;
 use crate::{
     app::App,
     client::{ApiResponse, Client, PAGE_ROWS},
-    cmd::shared::values::is_true,
     example::example,
     exit::{Exit, Failure, Outcome},
 };
-use charter_api_types::List;
+use charter_api_types::{List, User};
+use charter_backoff::Backoff;
 use charter_import_files::Columns;
 use file::{FileFormat, ImportFile, Line};
 use report::{Entry, LineResult, Report};
@@ -131,8 +133,8 @@ impl ImportContext {
     }
 
     /// Refuses to give anything back to a user who was offboarded. An unchanged file would otherwise undo that.
-    fn require_not_offboarded(&self, user: &ApiResponse) -> Outcome<()> {
-        if self.readmits_offboarded || !is_true(&user.body, "has_left") {
+    fn require_not_offboarded(&self, user: &User) -> Outcome<()> {
+        if self.readmits_offboarded || !user.has_left {
             return Ok(());
         }
         let message = "this user was offboarded: take them out of the file, or add `--readmit-offboarded`";
@@ -164,10 +166,7 @@ pub(crate) async fn run(app: &App, mut verb: Verb) -> Outcome {
         Verb::Users(args) => directory::import_users(app, &args).await,
         Verb::Groups(args) => directory::import_groups(app, &args).await,
         Verb::Objects(args) => import_objects(app, args).await,
-        Verb::Grants(args) => {
-            import(app, &args, &mut grants::Grants::default(), args.read()?.lines::<grants::Grants>(app)?)
-                .await
-        }
+        Verb::Grants(args) => import_grants(app, args).await,
     }
 }
 
@@ -199,6 +198,14 @@ async fn import_objects(app: &App, args: Args) -> Outcome {
     objects::import(app, &args, lines).await
 }
 
+async fn import_grants(app: &App, args: Args) -> Outcome {
+    let lines = args.read()?.lines::<grants::Grants>(app)?;
+    if lines.iter().any(|line| line.read.is_err()) {
+        return report_invalid(app, &args, Columns::GRANTS.what, lines);
+    }
+    grants::import(app, &args, lines).await
+}
+
 async fn import<K: ImportKind>(app: &App, args: &Args, kind: &mut K, lines: Vec<Line<K::Line>>) -> Outcome {
     if lines.iter().any(|line| line.read.is_err()) {
         return report_invalid(app, args, kind.what(), lines);
@@ -228,7 +235,7 @@ async fn import<K: ImportKind>(app: &App, args: &Args, kind: &mut K, lines: Vec<
     Ok(stopped.unwrap_or_else(|| report.exit()))
 }
 
-/// Imports a line. Retries while the server is too busy, a little later each time.
+/// Imports a line. Retries while the server is too busy.
 async fn import_with_retries<K: ImportKind>(
     kind: &mut K,
     context: &ImportContext,
@@ -236,16 +243,21 @@ async fn import_with_retries<K: ImportKind>(
 ) -> Outcome<LineResult> {
     // After a 503, a change may have been made.
     let context = ImportContext { client: context.client.for_retries(), ..*context };
-    let mut tries = 1;
-    loop {
-        match kind.import_line(&context, line).await {
-            Err(failure) if matches!(failure.status, Some(429 | 503)) && tries < BUSY_TRIES_MAX => {
-                tokio::time::sleep(Duration::from_secs(u64::from(tries))).await;
-                tries += 1;
+    while_busy(async || kind.import_line(&context, line).await).await
+}
+
+/// Repeats an attempt while the server is too busy, a little later each time.
+async fn while_busy<T>(mut attempt: impl AsyncFnMut() -> Outcome<T>) -> Outcome<T> {
+    let mut backoff = Backoff::new(Duration::from_secs(1), Duration::from_secs(4));
+    for _ in 1..BUSY_TRIES_MAX {
+        match attempt().await {
+            Err(failure) if matches!(failure.status, Some(429 | 503)) => {
+                tokio::time::sleep(backoff.next_pause()).await
             }
             result => return result,
         }
     }
+    attempt().await
 }
 
 /// A list of the server, of which only the needed members are kept.

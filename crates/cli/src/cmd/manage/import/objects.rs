@@ -2,9 +2,10 @@
 //! not at all. The import stops at the first part that is refused.
 
 use super::{
-    Args, BUSY_TRIES_MAX, LineKind, ReportedLine,
+    Args, LineKind, ReportedLine,
     file::Line,
     report::{Entry, LineResult, Report},
+    requests::{self, PART_BYTES_MAX, bytes_of, refused_item},
 };
 use crate::{
     app::App,
@@ -12,18 +13,11 @@ use crate::{
     cmd::shared::object_names::ContainerTypes,
     exit::{Failure, Outcome},
 };
-use charter_api_types::{ChangeItem, ChangesRequest, ChangesResponse, ItemOutcome, ItemResult, ObjectItem};
+use charter_api_types::{ITEMS_MAX, ItemOutcome, ItemResult, ObjectItem};
 use charter_import_files::Columns;
 use serde_json::{Map, Value};
-use std::{
-    collections::{BTreeSet, HashMap},
-    time::Duration,
-};
+use std::collections::{BTreeSet, HashMap};
 
-/// The most items of one request.
-const PART_ITEMS_MAX: usize = 1_000;
-/// The most bytes of the items of one request. A body has at most 1 MiB.
-const PART_BYTES_MAX: usize = 900_000;
 /// The most folders above an object. The server refuses more, and a cycle.
 const DEPTH_LEVELS_MAX: usize = 256;
 
@@ -107,12 +101,7 @@ pub(super) async fn import(app: &App, args: &Args, mut lines: Vec<Line<ObjectIte
         });
     }
     report.print(app)?;
-    match stopped {
-        Some(failure) => {
-            Err(failure.hint("the import stopped there: fix the cause, and import the file again"))
-        }
-        None => Ok(report.exit()),
-    }
+    report.exit_unless_stopped(stopped)
 }
 
 /// Puts `folder:` before each parent that begins with no container type, such as the folder `docs:acme`.
@@ -151,10 +140,7 @@ fn path(rows: &[Row], place: usize) -> Vec<usize> {
 /// Divides the rows into requests, each folder before what it contains. A dry run creates nothing, so there each part
 /// has the folders again that its objects need.
 fn parts(rows: &[Row], repeats_folders: bool) -> Vec<Vec<usize>> {
-    let bytes_of = |place: &usize| {
-        let json = rows.get(*place).and_then(|row| serde_json::to_vec(&row.object).ok());
-        json.map_or(0, |json| json.len()) + r#"{"object":},"#.len()
-    };
+    let bytes_of = |place: &usize| rows.get(*place).map_or(0, |row| bytes_of(&row.object.clone().into()));
     let mut parts = Vec::new();
     let mut part = Vec::new();
     let mut bytes = 0;
@@ -163,7 +149,7 @@ fn parts(rows: &[Row], repeats_folders: bool) -> Vec<Vec<usize>> {
         let mut needed = path(rows, place);
         let new = || needed.iter().filter(|place| !placed.contains(*place));
         if !part.is_empty()
-            && (part.len() + new().count() > PART_ITEMS_MAX
+            && (part.len() + new().count() > ITEMS_MAX
                 || bytes + new().map(bytes_of).sum::<usize>() > PART_BYTES_MAX)
         {
             parts.push(std::mem::take(&mut part));
@@ -193,14 +179,14 @@ impl Import {
                 } else if result.outcome == ItemOutcome::Changed && !self.update {
                     self.record(*place, Ok(LineResult::differs(&result.changed)));
                 } else {
-                    self.record(*place, Ok(to_line_result(&result)));
+                    self.record(*place, Ok(LineResult::of(&result)));
                 }
             }
         }
         if !to_send.is_empty() {
             let results = self.send(&to_send, false).await?;
             for (place, result) in to_send.into_iter().zip(results) {
-                self.record(place, Ok(to_line_result(&result)));
+                self.record(place, Ok(LineResult::of(&result)));
             }
         }
         Ok(())
@@ -212,50 +198,20 @@ impl Import {
         }
     }
 
-    /// Sends one request, again while the server is too busy. A refusal is recorded for the line that it names.
+    /// Sends one request. A refusal is recorded for the line that it names.
     async fn send(&mut self, places: &[usize], dry_run: bool) -> Outcome<Vec<ItemResult>> {
-        let to_item = |row: &Row| ChangeItem { object: Some(row.object.clone()), ..ChangeItem::default() };
-        let changes = places.iter().filter_map(|place| self.rows.get(*place)).map(to_item).collect();
-        let request = ChangesRequest { changes, dry_run };
-        let client = self.client.for_retries();
-        let mut tries = 1;
-        loop {
-            match client.post("/changes", &request).await {
-                Ok(response) => return Ok(response.parse::<ChangesResponse>()?.results),
-                Err(failure) if matches!(failure.status, Some(429 | 503)) && tries < BUSY_TRIES_MAX => {
-                    tokio::time::sleep(Duration::from_secs(u64::from(tries))).await;
-                    tries += 1;
-                }
-                Err(failure) => return Err(self.at_its_line(failure, places)),
-            }
-        }
+        let items =
+            places.iter().filter_map(|place| self.rows.get(*place)).map(|row| row.object.clone().into());
+        let sent = requests::send(&self.client, items.collect(), dry_run).await;
+        Ok(sent.map_err(|failure| self.at_its_line(failure, places))?.results)
     }
 
     fn at_its_line(&mut self, failure: Failure, places: &[usize]) -> Failure {
-        let index = failure.field.as_deref().and_then(item_index);
-        let Some(row) = index.and_then(|index| self.rows.get_mut(*places.get(index)?)) else {
-            return failure;
-        };
-        // The place in the request means nothing to the user.
-        let of_item = format!("changes[{}].object.", index.unwrap_or_default());
-        let reason = failure.message.strip_prefix(&of_item).unwrap_or(&failure.message);
-        row.result = Some(Err(Failure::new(failure.exit, reason.to_owned())));
-        Failure::new(failure.exit, format!("line {}: {reason}", row.number))
-    }
-}
-
-/// Reads the 3 of `changes[3].object.parent`.
-fn item_index(field: &str) -> Option<usize> {
-    field.strip_prefix("changes[")?.split_once(']')?.0.parse().ok()
-}
-
-fn to_line_result(result: &ItemResult) -> LineResult {
-    match result.outcome {
-        ItemOutcome::Created => LineResult::created(),
-        ItemOutcome::Changed | ItemOutcome::Removed => LineResult::changed(&result.changed),
-        ItemOutcome::Unchanged => LineResult::unchanged(),
-        ItemOutcome::Repeated => LineResult::unchanged()
-            .with(Some("an earlier try, whose response was lost, imported it".to_owned())),
+        let Some((index, refusal)) = refused_item(&failure) else { return failure };
+        let Some(row) = places.get(index).and_then(|place| self.rows.get_mut(*place)) else { return failure };
+        let at_line = Failure::new(refusal.exit, format!("line {}: {}", row.number, refusal.message));
+        row.result = Some(Err(refusal));
+        at_line
     }
 }
 

@@ -3,8 +3,9 @@
 use crate::{
     app::App,
     exit::{Exit, Failure, Outcome},
-    output::{TableLayout, as_sent, column},
+    output::{OWN_ROWS, TableLayout, column},
 };
+use charter_api_types::{ItemOutcome, ItemResult};
 use serde::Serialize;
 use std::collections::BTreeMap;
 
@@ -44,6 +45,16 @@ pub(super) struct LineResult {
 }
 
 impl LineResult {
+    pub(super) fn of(result: &ItemResult) -> Self {
+        match result.outcome {
+            ItemOutcome::Created => Self::created(),
+            ItemOutcome::Changed | ItemOutcome::Removed => Self::changed(&result.changed),
+            ItemOutcome::Unchanged => Self::unchanged(),
+            ItemOutcome::Repeated => Self::unchanged()
+                .with(Some("an earlier try, whose response was lost, imported it".to_owned())),
+        }
+    }
+
     pub(super) const fn created() -> Self {
         Self { outcome: LineOutcome::Created, detail: None }
     }
@@ -52,7 +63,7 @@ impl LineResult {
         Self { outcome: LineOutcome::Unchanged, detail: None }
     }
 
-    /// The export of a directory has an entry that is not to be imported.
+    /// The file has an entry that is not to be imported.
     pub(super) fn skipped(why: String) -> Self {
         Self { outcome: LineOutcome::Skipped, detail: Some(why) }
     }
@@ -141,6 +152,7 @@ fn refused(failure: Failure) -> LineResult {
 }
 
 const SHAPE: TableLayout = TableLayout {
+    of: OWN_ROWS,
     columns: &[
         column("LINE", "/line"),
         column("NAME", "/name"),
@@ -148,7 +160,7 @@ const SHAPE: TableLayout = TableLayout {
         column("DETAIL", "/detail"),
     ],
     name: "/name",
-    view: as_sent,
+    view: None,
 };
 
 /// The report of one file.
@@ -187,6 +199,16 @@ impl Report {
         let end = if self.dry_run { " (dry run: nothing was changed)" } else { "" };
         app.out.note(&format!("{}: {counts}{end}.", self.what));
         Ok(())
+    }
+
+    /// Like [`Self::exit`], for an import that a failure may have stopped.
+    pub(super) fn exit_unless_stopped(&self, stopped: Option<Failure>) -> Outcome {
+        match stopped {
+            Some(failure) => {
+                Err(failure.hint("the import stopped there: fix the cause, and import the file again"))
+            }
+            None => Ok(self.exit()),
+        }
     }
 
     /// Returns success if every line is as the file says, otherwise the exit code of the first one that is not.

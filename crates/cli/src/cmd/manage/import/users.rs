@@ -5,7 +5,7 @@ use crate::{
     client::{ApiResponse, route},
     exit::{Failure, Outcome},
 };
-use charter_api_types::{UserCreate, UserPatch, UserStatus};
+use charter_api_types::{User, UserCreate, UserPatch, UserStatus};
 use charter_events::{DisplayName, ExternalId, Slug, UserKind, unicode::composed};
 use charter_import_files::Columns;
 use charter_people_lists::{Person, Status};
@@ -87,14 +87,12 @@ pub(super) struct Change<'a> {
 pub(super) async fn find(context: &ImportContext, username: &Slug) -> Outcome<Option<ApiResponse>> {
     match context.client.get(&route(&["users", username.as_str()])?, &[]).await {
         // The name may be the external id of another user. The server reports then that it is taken.
-        Ok(user) => Ok(Some(user).filter(|user| text(user, "username") == Some(username.as_str()))),
+        Ok(user) => {
+            Ok((user.parse::<User>()?.username.as_deref() == Some(username.as_str())).then_some(user))
+        }
         Err(failure) if failure.status == Some(404) => Ok(None),
         Err(failure) => Err(failure),
     }
-}
-
-fn text<'a>(user: &'a ApiResponse, member: &str) -> Option<&'a str> {
-    user.body.get(member).and_then(Value::as_str)
 }
 
 impl Change<'_> {
@@ -121,10 +119,11 @@ impl Change<'_> {
 
     pub(super) async fn update(&self, current: &ApiResponse) -> Outcome<LineResult> {
         let Self { context, line, .. } = *self;
-        let differing = line.differing(&current.body);
-        let id = text(current, "id").unwrap_or(line.username.as_str());
+        let user: User = current.parse()?;
+        let differing = line.differing(&user);
+        let id = &user.id.to_string();
         let is_suspended_in_both =
-            line.status == Some(UserStatus::Suspended) && text(current, "status") == Some("suspended");
+            line.status == Some(UserStatus::Suspended) && user.status == UserStatus::Suspended;
         if context.update && is_suspended_in_both {
             repeat_suspension(context, id).await?;
         }
@@ -136,7 +135,7 @@ impl Change<'_> {
         }
         let differs = |member: &str| differing.iter().any(|name| name == member);
         if differs("status") && line.status == Some(UserStatus::Active) {
-            context.require_not_offboarded(current)?;
+            context.require_not_offboarded(&user)?;
         }
         let patch = UserPatch {
             username: differs("username").then(|| line.username.clone()),
@@ -206,31 +205,31 @@ async fn suspend_despite(context: &ImportContext, user: &str, refusal: Failure) 
 
 impl Line {
     /// Returns the members of the file whose values differ at the server.
-    fn differing(&self, at_server: &Value) -> Vec<String> {
-        let kind = self.kind.map(|kind| kind.as_str().to_owned());
-        let status = match self.status {
-            Some(UserStatus::Active) => Some("active".to_owned()),
-            Some(UserStatus::Suspended) => Some("suspended".to_owned()),
-            _ => None,
+    fn differing(&self, user: &User) -> Vec<String> {
+        let differs = |stated: Option<&str>, stored: &Option<String>| {
+            stated.is_some_and(|stated| Some(composed(stated)) != stored.as_deref().map(composed))
         };
-        // A user who awaits deletion is suspended already. Suspending them again would keep a directory from restoring
-        // them.
-        let is_deleted = at_server.get("status").is_some_and(|status| status == "awaiting_deletion");
-        let status = status.filter(|_| !is_deleted || self.status != Some(UserStatus::Suspended));
-        let named = [
-            ("username", Some(self.username.to_string())),
-            ("kind", kind),
-            ("status", status),
-            ("display_name", self.display_name.as_ref().map(ToString::to_string)),
-            ("email", self.email.clone()),
-            ("login_name", self.login_name.clone()),
-            ("external_id", self.external_id.as_ref().map(ToString::to_string)),
+        let status_differs = match self.status {
+            Some(UserStatus::Active) => user.status != UserStatus::Active,
+            // A user who awaits deletion is suspended already. Suspending them again would keep a directory from
+            // restoring them.
+            Some(UserStatus::Suspended) => {
+                !matches!(user.status, UserStatus::Suspended | UserStatus::AwaitingDeletion)
+            }
+            _ => false,
+        };
+        let members = [
+            ("username", differs(Some(self.username.as_str()), &user.username)),
+            ("kind", self.kind.is_some_and(|kind| kind != user.kind)),
+            ("status", status_differs),
+            (
+                "display_name",
+                differs(self.display_name.as_ref().map(DisplayName::as_str), &user.display_name),
+            ),
+            ("email", differs(self.email.as_deref(), &user.email)),
+            ("login_name", differs(self.login_name.as_deref(), &user.login_name)),
+            ("external_id", differs(self.external_id.as_ref().map(ExternalId::as_str), &user.external_id)),
         ];
-        let at_server = |member: &str| at_server.get(member).and_then(Value::as_str).map(composed);
-        named
-            .into_iter()
-            .filter(|(member, value)| value.is_some() && value.as_deref().map(composed) != at_server(member))
-            .map(|(member, _)| member.to_owned())
-            .collect()
+        members.into_iter().filter(|(_, differs)| *differs).map(|(member, _)| member.to_owned()).collect()
     }
 }

@@ -3,7 +3,7 @@
 use super::{POLL_EVERY, get};
 use crate::{
     app::App,
-    client::{ApiResponse, Client, route},
+    client::{Client, route},
     cmd::shared::{
         args::ConfirmArgs,
         summary_text,
@@ -11,16 +11,16 @@ use crate::{
         values::counted,
     },
     exit::{Exit, Failure, Outcome},
-    output::{TableLayout, as_sent, as_table, column},
+    output::{TableLayout, as_table, column, rows_of},
 };
 use charter_api_types::{Module, ModuleStatus, ModuleUninstall, UninstallPreview};
 use reqwest::Method;
-use serde_json::Value;
 
 const ROLE: TableLayout = TableLayout {
+    of: "ReducedRole",
     columns: &[column("ROLE", "/slug"), column("LOSES", "/removed")],
     name: "/slug",
-    view: as_sent,
+    view: None,
 };
 
 #[derive(Debug, clap::Args)]
@@ -47,7 +47,8 @@ pub(super) async fn run(app: &App, client: &Client, args: Args) -> Outcome<()> {
     }
     let response = client.get(&path, &[]).await?;
     let preview: UninstallPreview = response.parse()?;
-    app.out.value(&response.body, || preview_text(&preview, &response))?;
+    let text = preview_text(&preview)?;
+    app.out.value(&response.body, || text)?;
     if app.is_preview() {
         return Ok(());
     }
@@ -70,19 +71,23 @@ pub(super) async fn run(app: &App, client: &Client, args: Args) -> Outcome<()> {
     Ok(())
 }
 
-fn preview_text(preview: &UninstallPreview, response: &ApiResponse) -> String {
+fn preview_text(preview: &UninstallPreview) -> Outcome<String> {
     let mut text = format!("At version {}, the uninstallation\n", preview.policy_version);
-    for (verb, count, noun, member, layout) in [
-        ("deletes", preview.object_count, "object", "objects", &OBJECT_REF),
-        ("ends", preview.ended_grant_count, "grant", "ended_grants", &GRANT),
-        ("takes permissions from", preview.reduced_grant_count, "grant", "reduced_grants", &GRANT),
-        ("takes permissions from", preview.role_count, "role", "roles", &ROLE),
+    for (verb, count, noun, rows, layout) in [
+        ("deletes", preview.object_count, "object", rows_of(&preview.objects), &OBJECT_REF),
+        ("ends", preview.ended_grant_count, "grant", rows_of(&preview.ended_grants), &GRANT),
+        (
+            "takes permissions from",
+            preview.reduced_grant_count,
+            "grant",
+            rows_of(&preview.reduced_grants),
+            &GRANT,
+        ),
+        ("takes permissions from", preview.role_count, "role", rows_of(&preview.roles), &ROLE),
     ] {
         text += &format!("- {verb} {}\n", counted(count, noun));
-        if let Some(rows) =
-            response.body.get(member).and_then(Value::as_array).filter(|rows| !rows.is_empty())
-        {
-            text.extend(as_table(layout, rows).lines().map(|line| format!("    {line}\n")));
+        if !rows.is_empty() {
+            text.extend(as_table(layout, &rows)?.lines().map(|line| format!("    {line}\n")));
             text.extend((count > rows.len()).then(|| format!("    … and {} more\n", count - rows.len())));
         }
     }
@@ -94,7 +99,7 @@ fn preview_text(preview: &UninstallPreview, response: &ApiResponse) -> String {
         None => text += "- may be refused, or leave something behind: the module has not said\n",
     }
     text.extend(summary_text::whole(&preview.summary).into_iter().map(|line| line + "\n"));
-    text
+    Ok(text)
 }
 
 async fn wait_for_end(client: &Client, name: &str) -> Outcome<()> {

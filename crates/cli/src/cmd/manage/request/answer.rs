@@ -8,11 +8,10 @@ use crate::{
     exit::{Exit, Failure, Outcome},
 };
 use charter_api_types::{
-    AccessRequestDecline, AccessRequestGrant, Escalation, EscalationApproval, EscalationReason,
+    AccessRequest, AccessRequestDecline, AccessRequestGrant, Escalation, EscalationApproval, EscalationReason,
 };
 use charter_server::input::parse_seconds;
 use reqwest::Method;
-use serde_json::Value;
 
 /// The dashboard records the same sentence.
 const CONFIRMATION: &str = "Confirmed that this overrules a deny.";
@@ -49,18 +48,19 @@ impl Request {
         }
     }
 
-    fn overrules_deny(&self) -> bool {
-        let member = match self {
-            Self::ToOwner(response) => response.body.get("overrules_deny"),
-            Self::ByEligibility(response) => response.body.pointer("/requested_access/overrules_deny"),
-        };
-        member == Some(&Value::Bool(true))
+    fn overrules_deny(&self) -> Outcome<bool> {
+        Ok(match self {
+            Self::ToOwner(response) => response.parse::<AccessRequest>()?.overrules_deny,
+            Self::ByEligibility(response) => {
+                response.parse::<Escalation>()?.requested_access.is_some_and(|access| access.overrules_deny)
+            }
+        })
     }
 }
 
 pub(super) async fn show(app: &App, client: &Client, id: &str) -> Outcome<()> {
     let request = Request::find(client, id).await?;
-    if request.overrules_deny() {
+    if request.overrules_deny()? {
         app.out.warn("warning: approving overrules a deny");
     }
     match request {
@@ -73,7 +73,7 @@ pub(super) async fn approve(app: &App, mut client: Client, approval: Approval) -
     let Approval { id, seconds, overrule_deny } = approval;
     let request = Request::find(&client, &id).await?;
     let reason = app.reason().unwrap_or_default();
-    if request.overrules_deny() && !app.is_preview() {
+    if request.overrules_deny()? && !app.is_preview() {
         if !overrule_deny {
             return Err(Failure::new(Exit::Conflict, "approving would overrule a deny")
                 .hint("`--preview` shows what it gives, and `--overrule-deny` approves it anyway"));

@@ -2,35 +2,36 @@
 
 use crate::{
     app::App,
-    client::{Client, Rows},
+    client::{Client, Rows, typed},
     cmd::{
-        manage::escalate::ESCALATION,
+        manage::escalate,
         shared::{args::LimitArgs, lists::print_rows, names::user_name},
     },
     exit::Outcome,
-    output::{Format, TableLayout, column, csv_of_report, text_of},
+    output::{Format, TableLayout, column, csv_of_report, with_members, word_of},
 };
 use charter_api_types::{AccessRequest, Escalation, EscalationNote};
 use charter_events::{Timestamp, duration_text};
 use serde::Deserialize;
 use serde_json::{Value, json};
-use std::{borrow::Cow, cmp::Reverse};
+use std::cmp::Reverse;
 
 pub(super) const REQUESTS: &str = "/access-requests";
 
 pub(super) const REQUEST: TableLayout = TableLayout {
+    of: "AccessRequest",
     columns: &[
         column("REQUEST", "/id"),
         column("USER", "/user"),
-        column("ACCESS", "/access /role"),
-        column("ON", "/on /scope"),
+        column("ACCESS", "/access"),
+        column("ON", "/on"),
         column("LENGTH", "/length"),
         column("STATE", "/state"),
         column("REASON", "/reason"),
         csv_of_report("requests"),
     ],
     name: "/id",
-    view: in_words,
+    view: Some(in_words),
 };
 
 /// Who answers a request: an owner of the object, or those whom an eligibility names.
@@ -79,12 +80,15 @@ pub(super) async fn run(app: &App, client: &Client, args: Args) -> Outcome<()> {
             }
             added => added?,
         }
-        found.rows.sort_by_cached_key(|row| Reverse(asked_at(row)));
+        let dated = found.rows.into_iter().map(|row| Ok((AnyRequest::of(&row)?.asked_at(), row)));
+        let mut dated = dated.collect::<Outcome<Vec<_>>>()?;
+        dated.sort_by_key(|(asked_at, _)| Reverse(*asked_at));
+        found.rows = dated.into_iter().map(|(_, row)| row).collect();
         found.has_more |= found.rows.len() > limit;
         found.rows.truncate(limit);
     }
     if app.out.format() == Format::Table {
-        found.rows.iter_mut().for_each(name_object);
+        found.rows = found.rows.iter().map(with_named_object).collect::<Outcome<_>>()?;
     }
     print_rows(app, &found, args.limit, &REQUEST)
 }
@@ -104,42 +108,63 @@ async fn add_escalations(client: &Client, args: &Args, found: &mut Rows) -> Outc
         let page = client.list("/escalations", &query, args.limit.limit).await?;
         found.has_more |= page.has_more;
         found.may_hide_rows = found.may_hide_rows.max(page.may_hide_rows);
-        found.rows.extend(page.rows.into_iter().filter(|row| !args.to_answer || waits_for(row, &caller)));
+        for (escalation, row) in page.parse()?.iter().zip(page.rows) {
+            found.rows.extend((!args.to_answer || waits_for(escalation, &caller)).then_some(row));
+        }
     }
     Ok(())
 }
 
-fn waits_for(row: &Value, caller: &str) -> bool {
+fn waits_for(it: &Escalation, caller: &str) -> bool {
     let is_by_caller = |vote: &EscalationNote| vote.by.as_ref().is_some_and(|by| by.id.to_string() == caller);
-    Escalation::deserialize(row).is_ok_and(|it| {
-        let has_voted = it.approvals.iter().chain(&it.denials).any(is_by_caller);
-        it.state == "pending" && it.approver && it.user.id.to_string() != caller && !has_voted
-    })
+    let has_voted = it.approvals.iter().chain(&it.denials).any(is_by_caller);
+    it.state == "pending" && it.approver && it.user.id.to_string() != caller && !has_voted
 }
 
-fn asked_at(row: &Value) -> Option<Timestamp> {
-    Timestamp::deserialize(row.get("opened_at").or(row.get("requested_at"))?).ok()
+/// A row of the list, which has both kinds of request.
+#[derive(Deserialize)]
+#[serde(untagged)]
+enum AnyRequest {
+    ToOwner(Box<AccessRequest>),
+    ByEligibility(Box<Escalation>),
+}
+
+impl AnyRequest {
+    fn of(row: &Value) -> Outcome<Self> {
+        typed(row)
+    }
+
+    fn asked_at(&self) -> Timestamp {
+        match self {
+            Self::ToOwner(request) => request.opened_at,
+            Self::ByEligibility(escalation) => escalation.requested_at,
+        }
+    }
 }
 
 /// The dashboard asks for an object by its id, which says nothing to a reader.
-fn name_object(row: &mut Value) {
-    let Ok(AccessRequest { object, reference, .. }) = AccessRequest::deserialize(&*row) else { return };
-    let name = match object {
-        None => format!("{reference} (missing or hidden)"),
+fn with_named_object(row: &Value) -> Outcome<Value> {
+    let AnyRequest::ToOwner(request) = AnyRequest::of(row)? else { return Ok(row.clone()) };
+    let name = match request.object {
+        None => format!("{} (missing or hidden)", request.reference),
         Some(object) if uuid::Uuid::try_parse(&object.external_id).is_ok() => {
             format!("{}:{}", object.object_type, object.name)
         }
         Some(object) => format!("{}:{}", object.object_type, object.external_id),
     };
-    if let Some(shown) = row.get_mut("reference") {
-        *shown = name.into();
-    }
+    Ok(with_members(row, [("reference", name.into())]))
 }
 
-fn in_words(row: &Value) -> Cow<'_, Value> {
-    let Ok(it) = serde_json::from_value::<AccessRequest>(row.clone()) else { return (ESCALATION.view)(row) };
+fn in_words(row: &Value) -> Outcome<Value> {
+    let it = match AnyRequest::of(row)? {
+        AnyRequest::ToOwner(request) => request,
+        AnyRequest::ByEligibility(it) => {
+            let members = [("access", it.role.into()), ("on", it.scope.into())];
+            return Ok(with_members(&escalate::in_words(row)?, members));
+        }
+    };
     let keys = || it.permissions.iter().map(|known| known.key.as_str()).collect::<Vec<_>>().join(", ");
-    let state = row.get("state").map(text_of).unwrap_or_default();
+    let state = word_of(it.state);
     let state = match (&it.lapse_cause, &it.answer) {
         (Some(cause), _) => format!("{state}: {}", cause.replace('_', " ")),
         (None, Some(answer)) => {
@@ -149,7 +174,7 @@ fn in_words(row: &Value) -> Cow<'_, Value> {
         }
         (None, None) => state,
     };
-    Cow::Owned(json!({
+    Ok(json!({
         "id": it.id,
         "user": it.user.to_string(),
         "access": it.role.as_ref().map_or_else(keys, |role| role.slug.clone()),

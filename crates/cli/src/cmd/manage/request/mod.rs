@@ -11,7 +11,7 @@ use crate::{
     cmd::shared::{names::parse_permission, object_names},
     example::example,
     exit::{Exit, Failure, Outcome},
-    output::{TableLayout, as_sent, column},
+    output::{TableLayout, column, rows_of},
 };
 use charter_api_types::{
     AccessRequest, AccessRequestCreate, AccessRequestOptions, EscalationCreate, EscalationDryRun,
@@ -19,16 +19,16 @@ use charter_api_types::{
 use charter_events::{ObjectReference, PermissionKey};
 use charter_server::input::parse_seconds;
 use list::{Kind, REQUEST, REQUESTS};
-use serde_json::Value;
 
 const ROLE: TableLayout = TableLayout {
+    of: "RequestableRole",
     columns: &[
         column("ROLE", "/role/slug"),
         column("NAME", "/role/name"),
         column("PERMISSIONS", "/permissions"),
     ],
     name: "/role/slug",
-    view: as_sent,
+    view: None,
 };
 
 #[derive(Debug, clap::Subcommand)]
@@ -158,5 +158,5 @@ async fn roles(app: &App, client: &Client, object: &str, permission: Option<Perm
     if options.more {
         app.out.warn("warning: more roles fit than are listed: name a permission with --permission");
     }
-    app.out.rows(&ROLE, response.body.get("roles").and_then(Value::as_array).map_or(&[], Vec::as_slice))
+    app.out.rows(&ROLE, &rows_of(&options.roles))
 }

@@ -1,17 +1,19 @@
 //! Reviews and their items as rows of tables.
 
 use crate::{
+    client::typed,
     cmd::shared::{
-        table_layouts::{grant_in_words, scope_name},
-        values::{counted, is_true},
+        row_words::{content_name, reach_name, scope_name},
+        values::counted,
     },
-    output::{TableLayout, column, text_of},
+    exit::Outcome,
+    output::{TableLayout, column, word_of},
 };
 use charter_api_types::{AccessReview, LastUse, RemainingAccess, ReviewItem, ReviewItemKind, UseState};
 use serde_json::{Value, json};
-use std::borrow::Cow;
 
 pub(super) const REVIEW: TableLayout = TableLayout {
+    of: "AccessReview",
     columns: &[
         column("REVIEW", "/id"),
         column("NAME", "/name"),
@@ -23,7 +25,7 @@ pub(super) const REVIEW: TableLayout = TableLayout {
         column("FOR YOU", "/counts/waiting_for_you"),
     ],
     name: "/id",
-    view: review_in_words,
+    view: Some(review_in_words),
 };
 
 pub(super) const REVIEW_IN_FULL: TableLayout = TableLayout {
@@ -52,6 +54,7 @@ pub(super) const REVIEW_IN_FULL: TableLayout = TableLayout {
 };
 
 pub(super) const ITEM: TableLayout = TableLayout {
+    of: "ReviewItem",
     columns: &[
         column("ITEM", "/number"),
         column("WHO", "/who"),
@@ -67,7 +70,7 @@ pub(super) const ITEM: TableLayout = TableLayout {
         crate::output::csv_of_report("review_items"),
     ],
     name: "/number",
-    view: item_in_words,
+    view: Some(item_in_words),
 };
 
 /// An item with its answer, for a report that is read without the server.
@@ -89,15 +92,15 @@ pub(super) const ANSWERED_ITEM: TableLayout = TableLayout {
     ..ITEM
 };
 
-fn review_in_words(row: &Value) -> Cow<'_, Value> {
-    let Ok(it) = serde_json::from_value::<AccessReview>(row.clone()) else { return Cow::Borrowed(row) };
-    let scope = row.get("scope").map(scope_name).unwrap_or_default();
+fn review_in_words(row: &Value) -> Outcome<Value> {
+    let it: AccessReview = typed(row)?;
+    let scope = scope_name(&it.scope);
     let items = match (it.uncounted, it.complete) {
         (true, _) => "not counted".to_owned(),
         (false, true) => it.counts.items.to_string(),
         (false, false) => format!("{} shown", it.counts.items),
     };
-    Cow::Owned(json!({
+    Ok(json!({
         "id": it.id,
         "name": it.name,
         "on": if it.only_scope { format!("{scope}, not below") } else { scope },
@@ -112,21 +115,23 @@ fn review_in_words(row: &Value) -> Cow<'_, Value> {
     }))
 }
 
-fn item_in_words(row: &Value) -> Cow<'_, Value> {
-    let Ok(it) = serde_json::from_value::<ReviewItem>(row.clone()) else { return Cow::Borrowed(row) };
-    let as_grant = grant_in_words(row);
-    let word = |member: &str| as_grant.get(member).and_then(Value::as_str);
-    let who = word("to").unwrap_or("a deleted group");
+fn item_in_words(row: &Value) -> Outcome<Value> {
+    let it: ReviewItem = typed(row)?;
+    let who = Some(it.subject.to_string())
+        .filter(|name| !name.is_empty())
+        .unwrap_or_else(|| "a deleted group".to_owned());
+    let what = content_name(it.role.as_ref(), it.permissions.as_deref());
+    let reach = reach_name(it.affects, it.child_types);
     let status = if it.subject_invited { "invited" } else { "not active" };
-    let state = row.get("state").map(text_of).unwrap_or_default();
+    let state = word_of(it.state);
     let reviewer =
         it.answer.as_ref().map(|answer| &answer.by).or(it.reviewer.as_ref()).map(ToString::to_string);
-    Cow::Owned(json!({
+    Ok(json!({
         "number": it.number,
-        "who": if is_true(row, "subject_inactive") { format!("{who} ({status})") } else { who.to_owned() },
-        "has": access_in_words(&it, word("what").unwrap_or("a deleted role"), word("reach")),
-        "terms": terms_in_words(&it, word("reach")),
-        "on": row.get("scope").map(scope_name),
+        "who": if it.subject_inactive == Some(true) { format!("{who} ({status})") } else { who },
+        "has": access_in_words(&it, what.as_deref().unwrap_or("a deleted role"), reach.as_deref()),
+        "terms": terms_in_words(&it, reach.as_deref()),
+        "on": it.scope.as_ref().map(scope_name),
         "last_use": it.last_use.as_ref().map(use_in_words),
         "still_has": it.still_has.as_ref().map(remaining_in_words),
         "role_grew": it.role_grew.then_some(true),

@@ -10,7 +10,6 @@ use crate::{
     cmd::shared::{args::LimitArgs, lists::list, object_names, times::parse_end, values::counted},
     example::example,
     exit::{Exit, Failure, Outcome},
-    output::text_of,
 };
 use charter_api_types::{AccessReview, AccessReviewAnswers, AccessReviewChange, AccessReviewCreate};
 use charter_events::Timestamp;
@@ -161,11 +160,9 @@ impl Verb {
 }
 
 async fn id_of_review(client: &Client, name: &str) -> Outcome<String> {
-    let reviews = client.list(REVIEWS, &[], usize::MAX).await?.rows;
-    let named = reviews
-        .iter()
-        .filter(|review| review.get("name").is_some_and(|it| text_of(it).eq_ignore_ascii_case(name)));
-    let ids: Vec<String> = named.filter_map(|review| review.get("id")).map(text_of).collect();
+    let reviews: Vec<AccessReview> = client.list(REVIEWS, &[], usize::MAX).await?.parse()?;
+    let named = reviews.iter().filter(|review| review.name.eq_ignore_ascii_case(name));
+    let ids: Vec<String> = named.map(|review| review.id.to_string()).collect();
     let failure = match ids.as_slice() {
         [id] => return Ok(id.clone()),
         [] => Failure::error(format!("no review `{name}`, or you can't see it")),

@@ -3,18 +3,20 @@
 use super::layouts::ANSWERED_ITEM;
 use crate::{
     app::App,
-    client::route,
-    cmd::history::audit::unknown_changes,
-    cmd::shared::{
-        heading::{Heading, HeadingArgs},
-        table_layouts::scope_name,
-        values::counted,
+    client::{route, typed},
+    cmd::{
+        history::audit::unknown_changes,
+        shared::{
+            heading::{Heading, HeadingArgs},
+            row_words::scope_name,
+            values::counted,
+        },
     },
     exit::Outcome,
-    output::Format,
+    output::{Format, word_of},
 };
-use charter_api_types::AccessReview;
-use serde_json::{Value, json};
+use charter_api_types::{AccessReview, ReviewItem};
+use serde_json::json;
 use std::collections::BTreeMap;
 
 pub(super) const MEMBERS_UNCHECKED: &str = "The release that closed this review did not check what members of groups kept, or whether roles were edited.";
@@ -25,7 +27,9 @@ pub(super) async fn run(app: &App, id: &str) -> Outcome<()> {
     let items = client.list(&route(&["access-reviews", id, "items"])?, &[], usize::MAX).await?.rows;
     match app.out.format() {
         Format::Table | Format::Csv => {
-            let heading = totals(&items).into_iter().fold(heading(&response.parse()?), Heading::total);
+            let heading = totals(&items.iter().map(typed).collect::<Outcome<Vec<_>>>()?)
+                .into_iter()
+                .fold(heading(&response.parse()?), Heading::total);
             heading.print(app, HeadingArgs::ALWAYS)?;
             app.out.rows(&ANSWERED_ITEM, &items)
         }
@@ -34,7 +38,7 @@ pub(super) async fn run(app: &App, id: &str) -> Outcome<()> {
 }
 
 fn heading(review: &AccessReview) -> Heading {
-    let scope = scope_name(&json!(review.scope));
+    let scope = scope_name(&review.scope);
     let end = match (review.closed_at, &review.closed_by) {
         (Some(at), Some(by)) => format!("closed {at} by {by}"),
         (Some(at), None) => format!("closed {at}"),
@@ -63,18 +67,18 @@ fn heading(review: &AccessReview) -> Heading {
 }
 
 /// Counts the printed items, so that the totals agree with them even while reviewers answer.
-fn totals(items: &[Value]) -> Vec<String> {
-    let mut states: BTreeMap<&str, usize> = BTreeMap::new();
-    for state in items.iter().filter_map(|item| item.get("state")?.as_str()) {
+fn totals(items: &[ReviewItem]) -> Vec<String> {
+    let mut states: BTreeMap<String, usize> = BTreeMap::new();
+    for state in items.iter().map(|item| word_of(item.state)) {
         *states.entry(state).or_default() += 1;
     }
     let mut counts = vec![counted(items.len(), "item")];
     counts.extend(states.iter().map(|(state, count)| format!("{count} {}", state.replace('_', " "))));
-    let having = |member: &str| items.iter().filter(|item| item.get(member).is_some()).count();
-    let grown = having("role_grew");
+    let grown = items.iter().filter(|item| item.role_grew).count();
+    let remaining = items.iter().filter(|item| item.still_has.is_some()).count();
     let mut totals = vec![
         counts.join(", "),
-        format!("Ended or revoked, and the access remained or may have: {}", having("still_has")),
+        format!("Ended or revoked, and the access remained or may have: {remaining}"),
     ];
     totals.extend(
         (grown > 0).then(|| format!("Kept, and the role gained permissions during the review: {grown}")),

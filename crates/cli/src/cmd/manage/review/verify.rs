@@ -5,7 +5,7 @@ use crate::{
     app::App,
     cmd::shared::{documents::read_text, values::counted},
     exit::{Failure, Outcome, error_chain},
-    output::{TableLayout, as_sent, column, text_of},
+    output::{OWN_ROWS, TableLayout, column, text_of},
 };
 use charter_api_types::{ReviewEvidence, UnknownSpan};
 use charter_events::{CeilingSet, Content, GroupId, ReviewItem, ReviewedAccess, Scope, Subject};
@@ -18,6 +18,7 @@ use std::{collections::BTreeMap, path::PathBuf};
 const FILE_BYTES_MAX: u64 = 512 * 1024 * 1024;
 
 const PROVEN_ITEM: TableLayout = TableLayout {
+    of: OWN_ROWS,
     columns: &[
         column("ITEM", "/number"),
         column("WHO", "/who"),
@@ -33,7 +34,7 @@ const PROVEN_ITEM: TableLayout = TableLayout {
         column("ROLE GREW", "/role_grew").if_set(),
     ],
     name: "/number",
-    view: as_sent,
+    view: None,
 };
 
 #[derive(Debug, clap::Args)]

@@ -12,7 +12,7 @@ use crate::{
         times::{now, parse_version},
     },
     exit::{Exit, Failure, Outcome},
-    output::{Format, TableLayout, as_sent, column},
+    output::{Format, OWN_ROWS, TableLayout, column},
 };
 use charter_api_types::{ObjectRef, ScopeRef};
 use charter_events::{PermissionKey, Scope, UserId};
@@ -26,6 +26,7 @@ use charter_store::AsOf;
 use serde_json::{Value, json};
 
 const ALLOWED_USER: TableLayout = TableLayout {
+    of: OWN_ROWS,
     columns: &[
         column("USER", "/user"),
         column("USERNAME", "/username").if_set(),
@@ -33,7 +34,7 @@ const ALLOWED_USER: TableLayout = TableLayout {
         column("GRANTS", "/grants"),
     ],
     name: "/user",
-    view: as_sent,
+    view: None,
 };
 
 #[derive(Debug, clap::Args)]
@@ -218,6 +219,7 @@ fn print_permissions(app: &App, historical: &HistoricalPolicy, user: UserId, sco
                 "permission": entry.key,
                 "state": state,
                 "because": reason_code(decision.because),
+                "reason_code": reason_code(decision.because),
                 "scope": decision.scope.map(|scope| scope_ref(&[&historical.policy], scope)),
                 "subject": subject,
                 "grants": decision.grants,

@@ -5,6 +5,7 @@ use super::{
     as_of::scope_ref,
     change_rows::print_changes,
     counted, open_reader,
+    simulation::{Simulated, read, simulate},
     source::{Log, LogSourceArgs},
     tool_failure,
 };
@@ -28,7 +29,6 @@ use charter_replay_tools::{
     Progress, ToolError,
     as_of::{HistoricalPolicy, as_of},
     diff::{Comparison, diff},
-    simulate::{Simulation, read, simulate},
 };
 use charter_store::AsOf;
 use serde_json::{Value, json};
@@ -68,9 +68,9 @@ pub(crate) struct DiffArgs {
 pub(crate) struct SimulateArgs {
     #[command(flatten)]
     source: LogSourceArgs,
-    /// File with the commands, one JSON object a line, such as {"as": "01a2…", "command": "grant.issue", "subject":
-    /// "group:ops", "role": "operator", "scope": "folder:eu"}; `-` is stdin. `as` is the id of the user who gives the
-    /// command. Without it, permissions are not checked
+    /// File with items of `POST /changes`, one a line, such as {"as": "01a2…", "grant": {"subject": "group:ops",
+    /// "role": "operator", "scope": "folder:eu"}}; `-` is stdin. `as` is the id of the user who makes the change.
+    /// Without it, permissions are not checked
     commands: PathBuf,
     /// Version: an offset, or a time such as 2026-03-01T12:00:00Z [default: the end of the log]
     #[arg(long, value_parser = parse_version, value_name = "OFFSET|TIME")]
@@ -203,8 +203,8 @@ impl From<Failure> for DiffError {
 }
 
 pub(super) async fn run_simulate(app: &App, args: SimulateArgs) -> Outcome {
-    let commands = read(open_reader(&args.commands)?.as_mut()).map_err(|error| not_commands(&error))?;
-    if commands.iter().any(|(_, line)| line.caller.is_none()) {
+    let commands = read(open_reader(&args.commands)?.as_mut())?;
+    if commands.iter().any(|line| line.caller.is_none()) {
         app.out.warn(
             "The system gives the commands without `as`, so permissions are not checked. Add `\"as\": \"USER ID\"` to \
              check them.",
@@ -219,40 +219,40 @@ pub(super) async fn run_simulate(app: &App, args: SimulateArgs) -> Outcome {
     log.close().await;
     let historical = historical.map_err(|error| tool_failure(&error))?;
     let bounds = DiffBounds { rows_max: args.rows, steps_max: STEPS_MAX };
-    let done = simulate(&historical, &commands, bounds).map_err(|error| not_commands(&error))?;
-    show(app, &historical, &done)
+    let now = historical.version.now;
+    let mut after = historical.policy.clone();
+    let done = simulate(&mut after, now, &commands)?;
+    let diff = historical.policy.diff(now, &after, now, &DiffFilter::default(), bounds);
+    show(app, &historical, &done, &access_changes(&historical.policy, &after, &diff), diff.ended_by.is_none())
 }
 
-fn not_commands(error: &ToolError) -> Failure {
-    match error {
-        ToolError::Line { line, why } => Failure::usage(format!("line {line} is not a valid command: {why}")),
-        _ => tool_failure(error),
-    }
-}
-
-fn show(app: &App, historical: &HistoricalPolicy, done: &Simulation) -> Outcome {
-    let rows = access_changes(&historical.policy, &done.after, &done.diff);
-    let complete = done.diff.ended_by.is_none();
-    let lines: Vec<Value> = done.lines.iter().map(line_json).collect::<Outcome<_>>()?;
+fn show(
+    app: &App,
+    historical: &HistoricalPolicy,
+    done: &[Simulated],
+    rows: &[AccessChange],
+    complete: bool,
+) -> Outcome {
+    let lines: Vec<Value> = done.iter().map(line_json).collect::<Outcome<_>>()?;
     if is_text_format(app) {
-        for line in &done.lines {
+        for line in done {
             match &line.outcome {
                 Ok(events) if events.is_empty() => {
-                    app.out.line(&format!("{}: {}: changes nothing", line.line, line.command))?
+                    app.out.line(&format!("{}: {}: changes nothing", line.line, line.item))?
                 }
                 Ok(events) => {
                     let names: Vec<&str> = events.iter().map(|event| event.type_name()).collect();
-                    app.out.line(&format!("{}: {}: {}", line.line, line.command, names.join(", ")))?;
+                    app.out.line(&format!("{}: {}: {}", line.line, line.item, names.join(", ")))?;
                 }
                 Err(refusal) => {
                     let mark = app.out.mark("refused", false);
-                    app.out.line(&format!("{}: {}: {mark}: {refusal}", line.line, line.command))?;
+                    app.out.line(&format!("{}: {}: {mark}: {refusal}", line.line, line.item))?;
                 }
             }
         }
         if !rows.is_empty() {
             app.out.line("")?;
-            print_changes(app, &rows)?;
+            print_changes(app, rows)?;
         }
         if !complete {
             app.out.warn("The list is incomplete: there are more changes.");
@@ -264,12 +264,12 @@ fn show(app: &App, historical: &HistoricalPolicy, done: &Simulation) -> Outcome 
         let value = json!({"at": at, "commands": lines, "changes": rows, "complete": complete});
         app.out.value(&value, String::new)?;
     }
-    let refused = done.lines.iter().any(|line| line.outcome.is_err());
+    let refused = done.iter().any(|line| line.outcome.is_err());
     Ok(if refused { Exit::Denied } else { Exit::Done })
 }
 
-fn line_json(line: &charter_replay_tools::simulate::Simulated) -> Outcome<Value> {
-    let mut value = json!({"line": line.line, "command": line.command});
+fn line_json(line: &Simulated) -> Outcome<Value> {
+    let mut value = json!({"line": line.line, "command": line.item});
     let (name, details) = match &line.outcome {
         Ok(events) => {
             let events = events.iter().map(|event| {

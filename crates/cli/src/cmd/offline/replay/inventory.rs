@@ -4,7 +4,7 @@ use super::{counted, source::LogSourceArgs, tool_failure};
 use crate::{
     app::App,
     exit::{Exit, Outcome},
-    output::{Format, TableLayout, as_sent, column},
+    output::{Format, OWN_ROWS, TableLayout, column},
 };
 use charter_replay_tools::{
     Progress,
@@ -13,6 +13,7 @@ use charter_replay_tools::{
 use serde_json::{Value, json};
 
 const KIND: TableLayout = TableLayout {
+    of: OWN_ROWS,
     columns: &[
         column("TYPE", "/type"),
         column("VERSION", "/version"),
@@ -23,7 +24,7 @@ const KIND: TableLayout = TableLayout {
         column("READABLE", "/readable"),
     ],
     name: "/type",
-    view: as_sent,
+    view: None,
 };
 
 #[derive(Debug, clap::Args)]

@@ -6,7 +6,7 @@ use crate::{
     client::{Client, route},
     exit::{Exit, Failure, Outcome, ResultExt},
 };
-use charter_api_types::{CurrentUser, Integration, IntegrationCreated, TokenIssued};
+use charter_api_types::{CurrentUser, Integration, IntegrationCreated, TokenIssued, TokenRequest};
 use serde_json::json;
 use std::{
     fs::{self, File},
@@ -78,7 +78,10 @@ async fn create(client: &Client, plan: &Plan, token_file: &str) -> Outcome<Integ
 async fn issue_token(client: &Client, application: &Integration, token_file: &str) -> Outcome<()> {
     let file = TokenFile::open(token_file)?;
     let tokens = route(&["users", &application.service.id.to_string(), "tokens"])?;
-    let issued: TokenIssued = client.post(&tokens, &json!({"name": "charter init"})).await?.parse()?;
+    let issued: TokenIssued = client
+        .post(&tokens, &TokenRequest::new("charter init".parse().context("name the token")?))
+        .await?
+        .parse()?;
     file.write(issued.secret.expose())
 }
 

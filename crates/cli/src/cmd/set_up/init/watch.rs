@@ -6,7 +6,7 @@ use crate::{
     exit::{Failure, Outcome},
     output::text_of,
 };
-use charter_api_types::{ApplicationConnection, Explanation, LastCheck, ScopeRef};
+use charter_api_types::{ApplicationConnection, CheckRequest, Explanation, LastCheck, ScopeRef};
 use charter_events::suggested_command;
 use serde_json::json;
 use std::time::Duration;
@@ -24,7 +24,7 @@ async fn connection(client: &Client, name: &str) -> Outcome<ApiResponse> {
 
 pub(super) async fn print_snippet(app: &App, client: &Client, name: &str, language: &str) -> Outcome<()> {
     let response = connection(client, name).await?;
-    let snippets = response.parse::<ApplicationConnection>()?.snippets;
+    let ApplicationConnection { snippets, install_commands, .. } = response.parse()?;
     let Some(snippet) = snippets.into_iter().find(|snippet| snippet.language == language) else {
         app.out.warn("There is no example to run, because the catalog has no object type.");
         return Ok(());
@@ -34,8 +34,7 @@ pub(super) async fn print_snippet(app: &App, client: &Client, name: &str, langua
         "export CHARTER_URL='{}' APPLICATION_TOKEN=\"$(cat {name}.token)\"\n",
         client.server()
     ));
-    let install = response.body.get("install_commands").and_then(|commands| commands.get(language)?.as_str());
-    if let Some(install) = install {
+    if let Some(install) = install_commands.get(language) {
         app.out.note(&format!("The example needs the SDK. This installs it in your project:\n\n{install}\n"));
     }
     app.out.value(&response.body, || snippet.code)
@@ -85,7 +84,9 @@ async fn explain(client: &Client, check: LastCheck) -> Outcome<String> {
         return Ok(format!("{answer}, on an object that is gone."));
     };
     let object = format!("{}:{}", object.object_type, object.external_id);
-    let question = json!({"user": user.id, "permission": check.permission, "object": object});
+    let mut question = CheckRequest::new(check.permission.clone());
+    question.user = Some(user.id.to_string());
+    question.object = Some(object.clone());
     let now: Explanation = client.post_query("/explain", &[], &question).await?.parse()?;
     let why = if now.decision.allowed == check.allowed { &now.summary } else { "but that has changed since" };
     let name = user.to_string();

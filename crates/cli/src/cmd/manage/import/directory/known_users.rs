@@ -7,41 +7,22 @@ use crate::{
     cmd::manage::import::{Listed, origin::comparable_id, read_list},
     exit::{Failure, Outcome, ResultExt},
 };
-use charter_api_types::UserStatus;
+use charter_api_types::{Identity, User, UserStatus};
 use charter_events::{Slug, suggested_command, unicode::comparable};
 use charter_people_lists::Person;
-use serde::Deserialize;
 use std::collections::HashMap;
 
 /// A shorter subject, such as a serial number, may equal an id from another system by chance.
 const SUBJECT_BYTES_MIN: usize = 16;
 
-#[derive(Clone, Deserialize)]
+#[derive(Clone)]
 pub(super) struct KnownUser {
     pub(super) username: Slug,
     pub(super) status: UserStatus,
     pub(super) email: Option<String>,
     pub(super) login_name: Option<String>,
     pub(super) external_id: Option<String>,
-    pub(super) identity: Option<LinkedIdentity>,
-}
-
-#[derive(Clone, Deserialize)]
-pub(super) struct LinkedIdentity {
-    subject: String,
-}
-
-/// A row of the list of users.
-#[derive(Deserialize)]
-struct ListedUser {
-    /// An erased user has none.
-    username: Option<String>,
-    status: UserStatus,
-    email: Option<String>,
-    login_name: Option<String>,
-    external_id: Option<String>,
-    identity: Option<LinkedIdentity>,
-    integration: Option<String>,
+    pub(super) identity: Option<Identity>,
 }
 
 /// Where a user is in [`KnownUsers`]. It stays the same when the user is renamed.
@@ -62,17 +43,14 @@ pub(super) struct KnownUsers {
 
 impl KnownUsers {
     pub(super) async fn read(client: &Client) -> Outcome<Self> {
-        let rows = match read_list::<ListedUser>(client, "/users", &[]).await? {
+        let rows = match read_list::<User>(client, "/users", &[]).await? {
             Listed::Rows(rows) => rows,
             Listed::Hidden(refusal) => return Ok(Self { refusal: Some(refusal), ..Self::default() }),
         };
         let mut known = Self::default();
-        for ListedUser { username, status, email, login_name, external_id, identity, integration } in rows {
-            // An integration chooses the names of its own users.
-            if let Some(username) = username.filter(|_| integration.is_none()) {
-                let username = username.parse::<Slug>().context("understand the list of users")?;
-                known.add(KnownUser { username, status, email, login_name, external_id, identity });
-            }
+        // An integration chooses the names of its own users, and an erased user has no name.
+        for user in rows.into_iter().filter(|user| user.integration.is_none() && user.username.is_some()) {
+            known.add(KnownUser::of(user)?);
         }
         Ok(known)
     }
@@ -104,8 +82,10 @@ impl KnownUsers {
 
     fn index_names(&mut self, index: UserIndex, user: &KnownUser) {
         self.by_username.insert(user.username.clone(), index);
-        if let Some(identity) = user.identity.as_ref().filter(|it| it.subject.len() >= SUBJECT_BYTES_MIN) {
-            self.by_id.entry(comparable_id(&identity.subject)).or_insert(index);
+        if let Some(identity) =
+            user.identity.as_ref().filter(|it| it.subject.as_str().len() >= SUBJECT_BYTES_MIN)
+        {
+            self.by_id.entry(comparable_id(identity.subject.as_str())).or_insert(index);
         }
         self.by_id.extend(user.external_id.as_deref().map(|id| (comparable_id(id), index)));
         self.by_login_name.extend(user.login_name.as_deref().map(|name| (comparable(name), index)));
@@ -191,6 +171,12 @@ impl KnownUsers {
 }
 
 impl KnownUser {
+    pub(super) fn of(user: User) -> Outcome<Self> {
+        let User { username, status, email, login_name, external_id, identity, .. } = user;
+        let username = username.unwrap_or_default().parse().context("understand a username of the server")?;
+        Ok(Self { username, status, email, login_name, external_id, identity })
+    }
+
     /// Fails if more than a name speaks against this user being the person. A directory gives the name of a leaver to a
     /// newcomer, and never their id.
     pub(super) fn require_may_be(&self, person: &Person) -> Outcome<()> {

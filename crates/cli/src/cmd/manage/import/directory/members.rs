@@ -13,11 +13,10 @@ use crate::{
     },
     exit::{Failure, Outcome},
 };
-use charter_api_types::ImportListingName;
+use charter_api_types::{self as dto, ImportListingName};
 use charter_events::{DisplayName, QualifiedSlug};
 use charter_import_files::Columns;
 use charter_people_lists::{Entry, LineFault, Member, Membership, Person, Target};
-use serde::Deserialize;
 use std::collections::{HashMap, HashSet};
 
 pub(super) enum MemberLine {
@@ -79,13 +78,6 @@ impl ReportedLine for MemberLine {
             Self::Other(name) => name.clone(),
         }
     }
-}
-
-/// A row of the list of groups.
-#[derive(Deserialize)]
-struct ListedGroup {
-    slug: String,
-    external_id: Option<String>,
 }
 
 /// A group of Charter that stands for a group of a directory.
@@ -150,7 +142,7 @@ impl Members {
         listed
     }
 
-    fn remember(&mut self, ListedGroup { slug, external_id }: ListedGroup) -> Outcome<()> {
+    fn remember(&mut self, dto::Group { slug, external_id, .. }: dto::Group) -> Outcome<()> {
         let Some(external_id) = external_id else { return Ok(()) };
         let group = LinkedGroup { slug: slug.parse()?, origin: StoredOrigin::parse(&external_id) };
         for key in group.origin.id.iter().chain(&group.origin.place) {

@@ -181,7 +181,7 @@ impl People {
             && !self.renames.is_freed(line.username.as_str())
             && let Some(current) = users::find(context, &line.username).await?
         {
-            current.parse::<KnownUser>()?.require_may_be(person)?;
+            KnownUser::of(current.parse()?)?.require_may_be(person)?;
             return change.update(&current).await;
         }
         let result = change.create().await?.with(other_username(person, &line.username));
