@@ -97,7 +97,7 @@ SDK_DATABASES = $(BUILT)/debug/charter-services --without-nats run -- $(TOOLS)/w
 CHARTER := $(QUICK)/charter
 # The selection decides the features, and so what the bills of materials have to list.
 BUILD_SHIPPED := $(CARGO) build $(FLAGS) --profile dist \
-  $(addprefix --package ,$(shell cat crates/cli/deploy/shipped-crates.txt))
+  $(addprefix --package ,$(shell cat packaging/charter/shipped-crates.txt))
 
 # Builds the named programs into $(QUICK). The compiled crates are shared with the tests, but the programs have a folder
 # of their own, because the tests' `charter` obeys seeded bugs.
@@ -167,19 +167,19 @@ example: need-cargo need-cc need-postgres ## start examples/documents, with a th
 package: need-cargo need-cc ## build Debian packages, archives and a wheel of the program, in target/packages
 	$(SETUP) python
 	$(BUILD_SHIPPED)
-	crates/cli/deploy/package.sh $(BUILT)/dist/charter target/packages
-	crates/modules/agent/deploy/package.sh $(BUILT)/dist/charter target/packages
-	crates/escalation/kubernetes/deploy/package.sh $(BUILT)/dist/charter target/packages
-	python3 crates/cli/deploy/build_wheel.py $(BUILT)/dist/charter target/packages
+	packaging/charter/package.sh $(BUILT)/dist/charter target/packages
+	packaging/agent/package.sh $(BUILT)/dist/charter target/packages
+	packaging/kubernetes/package.sh $(BUILT)/dist/charter target/packages
+	python3 packaging/charter/build_wheel.py $(BUILT)/dist/charter target/packages
 
 images: need-cargo need-cc ## build the images of the server and the connector, in target/images; needs no engine
 	$(SETUP) python
 	$(BUILD_SHIPPED) $(addprefix --bin ,charter charter-module-acl charter-module-minetest charter-kubernetes)
-	python3 crates/cli/deploy/build_images.py $(BUILT)/dist target/images
+	python3 packaging/charter/build_images.py $(BUILT)/dist target/images
 
 package-charts: ## pack the Helm charts, in target/packages
 	$(SETUP) helm
-	helm package --destination target/packages crates/cli/deploy/chart crates/escalation/kubernetes/deploy/chart
+	helm package --destination target/packages packaging/charter/chart packaging/kubernetes/chart
 
 package-sdks: ## build the packages of the SDKs, in target/packages
 	$(SETUP) python node sdk-typescript
@@ -422,8 +422,8 @@ lint-api:
 	$(SPECTRAL) lint --fail-severity=warn --ruleset $(TOOLS)/spectral-asyncapi.yaml event-schemas/asyncapi.yaml
 
 lint-shell:
-	shellcheck --external-sources .ci/run tests/*.sh tests/*/*.sh crates/cli/deploy/*.sh crates/cli/deploy/debian/* \
-	  crates/*/*/deploy/*.sh crates/*/*/deploy/debian/* crates/cli/tests/cli/transcripts/company.sh \
+	shellcheck --external-sources .ci/run tests/*.sh tests/*/*.sh packaging/*/*.sh packaging/*/debian/* \
+	  crates/cli/tests/cli/transcripts/company.sh \
 	  crates/cli/tests/cli/directories/*.sh sdks/*/*.sh examples/*/*.sh
 
 lint-sdks: lint-sdk-python lint-sdk-typescript lint-sdk-go ## lint the SDKs and the example, and check their types
@@ -444,7 +444,7 @@ lint-python:
 	MYPYPATH=sdks/python/src python-with-componentize -m mypy --strict --no-error-summary --cache-dir $(BUILT)/mypy \
 	  --config-file docs/examples/mypy.ini --python-executable "$${CHARTER_TEST_PYTHON:-python-with-clients}" docs/examples
 
-lint-packaging: SOURCES := crates/cli/deploy tests/charts
+lint-packaging: SOURCES := packaging/charter tests/charts
 lint-packaging:
 	ruff format --quiet --no-cache --diff $(SOURCES)
 	ruff check --quiet --no-cache $(SOURCES)

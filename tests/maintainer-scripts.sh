@@ -36,7 +36,7 @@ calls_of() { # arguments of dpkg
   paste -sd, "$work/calls"
 }
 
-for unit in crates/cli/deploy/charter.service crates/modules/agent/deploy/charter-agent.service; do
+for unit in packaging/charter/charter.service packaging/agent/charter-agent.service; do
   name=$(basename "$unit" .service)
   root=$work/root-of-$name
   enabled=$root/etc/systemd/system/multi-user.target.wants/$name.service

@@ -52,7 +52,7 @@ stop() { kill "$server"; wait "$server"; server=; }
 
 echo "the package and the archive hold the program, its unit, completions, manual and licence"
 for revision in 1 2; do
-  DEB_REVISION=$revision crates/cli/deploy/package.sh "$1" "$work" -Znone >/dev/null
+  DEB_REVISION=$revision packaging/charter/package.sh "$1" "$work" -Znone >/dev/null
 done
 chmod 755 "$work"
 mkdir -p "$root/var/lib/dpkg" "$root/etc" "$work/archive"
@@ -78,7 +78,7 @@ dpkg-deb --fsys-tarfile "$work"/charter_*-1_*.deb | tar -xO ./usr/share/doc/char
 grep -q 'Tokio Contributors' "$root/usr/share/doc/charter/copyright"
 
 echo "pip installs the program from the wheel, and removes it"
-wheel=$(python3 crates/cli/deploy/build_wheel.py "$1" "$work")
+wheel=$(python3 packaging/charter/build_wheel.py "$1" "$work")
 python3 -m venv --without-pip "$work/venv"
 pip=(python3 -m pip --python "$work/venv/bin/python" --quiet --disable-pip-version-check --no-cache-dir)
 "${pip[@]}" install --no-index "$wheel"
@@ -154,7 +154,7 @@ kill "$feed" || { cat "$work/feed.log"; exit 1; }
 wait "$feed"
 
 echo "the agent of its package enrolls, and reports its runtime"
-crates/modules/agent/deploy/package.sh "$1" "$work" -Znone >/dev/null
+packaging/agent/package.sh "$1" "$work" -Znone >/dev/null
 package --install "$work"/charter-agent_*.deb
 agent_unit=${unit%.service}-agent.service as_agent=(env)
 check_unit "$agent_unit"
@@ -177,7 +177,7 @@ package --purge charter-agent
 stop
 
 echo "the package for Kubernetes has the connector and the plug-in"
-crates/escalation/kubernetes/deploy/package.sh "$1" "$work" -Znone >/dev/null
+packaging/kubernetes/package.sh "$1" "$work" -Znone >/dev/null
 package --install "$work"/charter-kubernetes_*.deb
 [[ $("$root/usr/bin/charter-kubernetes" manifests <(echo '{cluster: a, cluster_roles: [view]}')) == *RoleBinding* ]]
 [[ $("$root/usr/bin/kubectl-escalate" --version) == kubectl-escalate* ]]

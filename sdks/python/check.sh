@@ -21,11 +21,11 @@ check_types() { # folders and files
 case ${1:-} in
 lint)
   cd "$checkout"
-  sources=(sdks/python sdks/cases examples/{customers,django,documents} crates/cli/deploy tests/compat/sdk_tests)
+  sources=(sdks/python sdks/cases examples/{customers,django,documents} packaging/charter tests/compat/sdk_tests)
   ruff format --quiet --no-cache --config sdks/ruff.toml --diff "${sources[@]}"
   ruff check --quiet --no-cache --config sdks/ruff.toml "${sources[@]}"
   check_types --exclude '/test_' sdks/python/{src,tests/{driver,random_application,typed_keys}.py} \
-    sdks/cases examples/{customers,documents} crates/cli/deploy
+    sdks/cases examples/{customers,documents} packaging/charter
   check_types examples/django
   check_types tests/compat/sdk_tests
   ;;

@@ -17,7 +17,7 @@ from support import CHECKOUT, PROGRAMS, VERSION, run, run_image_tool
 @pytest.fixture(scope="session")
 def images(tmp_path_factory: pytest.TempPathFactory) -> dict[str, Image]:
     folder = tmp_path_factory.mktemp("images")
-    run("python3", CHECKOUT / "crates/cli/deploy/build_images.py", PROGRAMS, folder, "0")
+    run("python3", CHECKOUT / "packaging/charter/build_images.py", PROGRAMS, folder, "0")
     unpacked = {}
     for name in ("charter", "charter-kubernetes"):
         archive = folder / f"{name}-{VERSION}.tar"

@@ -18,8 +18,8 @@ Result = TypeVar("Result")
 CHECKOUT = Path(__file__).resolve().parents[2]
 VERSION = tomllib.loads((CHECKOUT / "Cargo.toml").read_text())["workspace"]["package"]["version"]
 PROGRAMS = Path(os.environ["CHARTER_TEST_PROGRAMS"])
-SERVER_CHART = CHECKOUT / "crates/cli/deploy/chart"
-CONNECTOR_CHART = CHECKOUT / "crates/escalation/kubernetes/deploy/chart"
+SERVER_CHART = CHECKOUT / "packaging/charter/chart"
+CONNECTOR_CHART = CHECKOUT / "packaging/kubernetes/chart"
 PATIENCE_SECONDS = 90
 
 

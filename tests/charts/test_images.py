@@ -18,7 +18,7 @@ def build_small_images(folder: Path) -> Path:
     """With `true` in place of each program, which spares copying hundreds of megabytes."""
     for name in [*NAMES, "charter-module-acl", "charter-module-minetest"]:
         shutil.copy("/bin/true", folder / name)
-    run("python3", CHECKOUT / "crates/cli/deploy/build_images.py", folder, folder / "images", "1")
+    run("python3", CHECKOUT / "packaging/charter/build_images.py", folder, folder / "images", "1")
     return folder / "images"
 
 

@@ -77,7 +77,7 @@ def test_packed_chart_has_the_shipped_alerts(tmp_path: Path) -> None:
     run("helm", "lint", "--strict", SERVER_CHART, "--set=tls.secret=tls")
     run("helm", "package", SERVER_CHART, "--destination", tmp_path)
     objects = render(tmp_path / f"charter-{VERSION}.tgz", {**TLS, "monitoring": {"rules": {"enabled": True}}})
-    files = sorted(CHECKOUT.glob("crates/cli/deploy/monitoring/*.yaml"))
+    files = sorted(CHECKOUT.glob("packaging/charter/monitoring/*.yaml"))
     shipped = [group for file in files for group in yaml.safe_load(file.read_text())["groups"]]
     assert only("PrometheusRule", objects)["spec"]["groups"] == shipped
 

@@ -19,7 +19,7 @@ use serde_json::{Value, json};
 use std::{process::Command, time::Duration};
 
 const SECOND_SECRET: &str = "whsec_YW5vdGhlciBrZXkgdGhhdCBvbmx5IHRoaXMgdGVzdCB1c2Vz";
-const MONITORING: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../crates/cli/deploy/monitoring");
+const MONITORING: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../packaging/charter/monitoring");
 
 async fn post(caller: &Caller, path: &str, body: Value) -> Value {
     let response = caller.post(&format!("/api/v1/{path}"), &body).await.unwrap();

@@ -13,7 +13,7 @@ use std::{
 };
 use tokio::time::{sleep, timeout};
 
-const RULES: &str = include_str!("../../../../crates/cli/deploy/monitoring/server-alerts.yaml");
+const RULES: &str = include_str!("../../../../packaging/charter/monitoring/server-alerts.yaml");
 /// More minutes than any rule waits for a fault of a server.
 const SCRAPES: usize = 7;
 const SCRAPE_PAUSE: Duration = Duration::from_millis(200);

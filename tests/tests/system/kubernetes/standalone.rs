@@ -6,7 +6,7 @@ use charter_test_services::Tool;
 use serde_json::{Value, json};
 use std::time::{Duration, Instant};
 
-const CHART: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../crates/escalation/kubernetes/deploy/chart");
+const CHART: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../packaging/kubernetes/chart");
 const RECORDS: &str = "kubectl get rolebindings -n kube-escalate-records -l charter/record";
 const PERMANENT: &str =
     "kubectl create clusterrolebinding mine --clusterrole cluster-admin --user alice --dry-run=server";

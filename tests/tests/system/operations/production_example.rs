@@ -63,7 +63,7 @@ impl Machine {
             .replace("0.0.0.0", "127.0.0.1")
             .replace("10.0.0.10", "127.0.0.1")
             .replace("verify-full", "disable")
-            .replace("/usr/share/charter", &format!("{CHECKOUT}/crates/cli/deploy"))
+            .replace("/usr/share/charter", &format!("{CHECKOUT}/packaging/charter"))
             .replace("interval: 15s", "interval: 2s")
     }
 
@@ -180,7 +180,7 @@ async fn example_backs_up_is_watched_and_survives_a_server() {
     )
     .await;
     let dashboard =
-        fs::read(format!("{CHECKOUT}/crates/cli/deploy/monitoring/server-dashboard.json")).unwrap();
+        fs::read(format!("{CHECKOUT}/packaging/charter/monitoring/server-dashboard.json")).unwrap();
     for panel in serde_json::from_slice::<Value>(&dashboard).unwrap()["panels"].as_array().unwrap() {
         until_result(&prometheus, &query_of_panel(panel, "charter")).await;
     }

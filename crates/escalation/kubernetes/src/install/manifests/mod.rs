@@ -1,4 +1,4 @@
-//! What the cluster needs, for `kubectl apply`. The chart in `deploy/chart` gives the same. It is pure.
+//! What the cluster needs, for `kubectl apply`. The chart in `packaging/kubernetes` gives the same. It is pure.
 
 mod objects;
 mod policies;

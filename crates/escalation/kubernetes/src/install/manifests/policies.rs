@@ -4,12 +4,14 @@ use crate::settings::{ClusterWide, Settings, Target};
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
 
-const LIMITS: &str = include_str!("../../../deploy/chart/policies/limits.yaml");
-const PROTECTION: &str = include_str!("../../../deploy/chart/policies/protection.yaml");
-const NOTHING_LASTING: &str = include_str!("../../../deploy/chart/policies/nothing-lasting.yaml");
-const OFFERS: &str = include_str!("../../../deploy/chart/policies/offers.yaml");
-const DIRECT: &str = include_str!("../../../deploy/chart/policies/direct.yaml");
-const RECORDS: &str = include_str!("../../../deploy/chart/policies/records.yaml");
+const LIMITS: &str = include_str!("../../../../../../packaging/kubernetes/chart/policies/limits.yaml");
+const PROTECTION: &str =
+    include_str!("../../../../../../packaging/kubernetes/chart/policies/protection.yaml");
+const NOTHING_LASTING: &str =
+    include_str!("../../../../../../packaging/kubernetes/chart/policies/nothing-lasting.yaml");
+const OFFERS: &str = include_str!("../../../../../../packaging/kubernetes/chart/policies/offers.yaml");
+const DIRECT: &str = include_str!("../../../../../../packaging/kubernetes/chart/policies/direct.yaml");
+const RECORDS: &str = include_str!("../../../../../../packaging/kubernetes/chart/policies/records.yaml");
 
 /// `kubectl apply` deletes nothing, so a policy that a setting turns off is printed as well, and matches nothing.
 /// Those of direct escalation have to stay as they are while the rights that they limit may be left.

@@ -5,7 +5,7 @@ set -euo pipefail
 umask 022
 binary=$1 out=$2
 shift 2
-deploy=crates/cli/deploy
+deploy=packaging/charter
 tree=target/package-tree
 
 rm -rf "$tree"
@@ -24,11 +24,11 @@ install -Dm644 -t "$tree/share/doc/charter" LICENSE "$deploy/charter.toml"
 "$binary" completions fish >"$tree/share/fish/vendor_completions.d/charter.fish"
 "$binary" man-pages "$tree/share/man/man1"
 gzip -9n "$tree"/share/man/man1/*
-python3 crates/cli/deploy/describe_tree.py charter "$tree"
+python3 packaging/charter/describe_tree.py charter "$tree"
 
 name=charter-$("$binary" --version | cut -d' ' -f2)-linux-$(uname -m)
 tar -C "$tree" --sort=name --owner=0 --group=0 --transform "s,^,$name/," -czf "$out/$name.tar.gz" \
   bin lib libexec share
 install -Dm640 "$deploy/charter.toml" "$tree/etc/charter/charter.toml"
-crates/cli/deploy/build-deb.sh "$tree" crates/cli/deploy "$("$binary" --version | cut -d' ' -f2)" "$out" "$@"
+packaging/charter/build-deb.sh "$tree" packaging/charter "$("$binary" --version | cut -d' ' -f2)" "$out" "$@"
 ls "$out"/charter[-_][0-9]*

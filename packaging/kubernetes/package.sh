@@ -13,9 +13,9 @@ install -D --strip -t "$tree/bin" "$binary-kubernetes" "$(dirname "$binary")/kub
 install -Dm644 -t "$tree/share/doc/charter-kubernetes" LICENSE docs/kubernetes.md
 install -Dm644 -t "$tree/share/doc/charter-kubernetes/kubernetes" docs/kubernetes/*
 install -Dm644 -t "$tree/share/doc/charter-kubernetes/reference" docs/reference/kubernetes-settings.md
-python3 crates/cli/deploy/describe_tree.py charter-kubernetes "$tree"
+python3 packaging/charter/describe_tree.py charter-kubernetes "$tree"
 
 name=$("$binary-kubernetes" --version | tr ' ' -)-linux-$(uname -m)
 tar -C "$tree" --sort=name --owner=0 --group=0 --transform "s,^,$name/," -czf "$out/$name.tar.gz" bin share
-crates/cli/deploy/build-deb.sh "$tree" crates/escalation/kubernetes/deploy "$("$binary" --version | cut -d' ' -f2)" "$out" "$@"
+packaging/charter/build-deb.sh "$tree" packaging/kubernetes "$("$binary" --version | cut -d' ' -f2)" "$out" "$@"
 ls "$out"/charter-kubernetes[-_]*

@@ -5,7 +5,7 @@ set -euo pipefail
 umask 022
 binary=$1 out=$2
 shift 2
-deploy=crates/modules/agent/deploy
+deploy=packaging/agent
 tree=target/agent-package-tree
 
 rm -rf "$tree"
@@ -19,9 +19,9 @@ install -Dm644 -t "$tree/lib/systemd/system" "$deploy/charter-agent.service"
 install -Dm644 "$deploy/charter-agent.sysusers" "$tree/lib/sysusers.d/charter-agent.conf"
 install -Dm644 "$deploy/charter-agent.tmpfiles" "$tree/lib/tmpfiles.d/charter-agent.conf"
 install -Dm644 -t "$tree/share/doc/charter-agent" LICENSE docs/modules/agents.md docs/deploys/actor-nodes.md
-python3 crates/cli/deploy/describe_tree.py charter-agent "$tree"
+python3 packaging/charter/describe_tree.py charter-agent "$tree"
 
 name=$("$binary-agent" --version | tr ' ' -)-linux-$(uname -m)
 tar -C "$tree" --sort=name --owner=0 --group=0 --transform "s,^,$name/," -czf "$out/$name.tar.gz" bin lib libexec share
-crates/cli/deploy/build-deb.sh "$tree" crates/modules/agent/deploy "$("$binary" --version | cut -d' ' -f2)" "$out" "$@"
+packaging/charter/build-deb.sh "$tree" packaging/agent "$("$binary" --version | cut -d' ' -f2)" "$out" "$@"
 ls "$out"/charter-agent[-_]*
