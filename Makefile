@@ -86,7 +86,7 @@ SPECTRAL := $(TOOLS)/node_modules/.bin/spectral
 GUEST_TOOLCHAIN := target/tools/guest-compiler
 GUESTS := $(if $(JOBS),CARGO_BUILD_JOBS=$(JOBS)) $(TOOLS)/guests.sh
 COMPONENTIZE := python-with-componentize target/tools/componentize/bin/componentize-py --quiet
-ROOM := crates/deploys/actors/examples/room
+ROOM := crates/extensions/actors/examples/room
 GO_MODULE := $(BUILT)/debug/charter-module-echo
 CERBOS := target/tools/cerbos/node_modules/@cerbos/cerbos-linux-x64/cerbos-linux-x64
 DASHBOARD := npm --prefix dashboard run --silent
@@ -197,7 +197,7 @@ bench-actors: need-cargo need-cc ## only the part of `bench` for the actor node;
 	$(CARGO) build $(FLAGS) --profile dist --package charter-actors --bin charter-actors --example actor-bench
 	@mkdir -p target/bench
 	$(BUILT)/dist/examples/actor-bench --node $(BUILT)/dist/charter-actors \
-	  --counter crates/deploys/actors/examples/counter.wasm \
+	  --counter crates/extensions/actors/examples/counter.wasm \
 	  $$([ ! -f target/guests/room.wasm ] || echo --room target/guests/room.wasm) | tee target/bench/actors.md
 
 $(CERBOS):
@@ -368,9 +368,9 @@ oldest-rust: ## check the libraries that others depend on with Rust 1.94
 
 go-module: $(GO_MODULE)
 
-$(GO_MODULE): tests/go-module/main.go tests/go-module/screens.json crates/modules/module-protocol/proto/module.proto
+$(GO_MODULE): tests/go-module/main.go tests/go-module/screens.json crates/extensions/module-protocol/proto/module.proto
 	mkdir -p target/go/src
-	protoc -I crates/modules/module-protocol/proto --go_out=plugins=grpc:target/go/src module.proto
+	protoc -I crates/extensions/module-protocol/proto --go_out=plugins=grpc:target/go/src module.proto
 	gofmt $< | diff $< -
 	go build -o $@ $<
 	go vet $<
@@ -378,7 +378,7 @@ $(GO_MODULE): tests/go-module/main.go tests/go-module/screens.json crates/module
 python-actor: target/guests/room.wasm
 
 # It contains a Python interpreter, which is too large to commit.
-target/guests/room.wasm: $(ROOM)/room.py $(ROOM)/ruff.toml crates/deploys/actors/wit/actor.wit $(TOOLS)/guests.txt
+target/guests/room.wasm: $(ROOM)/room.py $(ROOM)/ruff.toml crates/extensions/actors/wit/actor.wit $(TOOLS)/guests.txt
 	rm -rf $(@D)/room
 	$(COMPONENTIZE) --wit-path $(ROOM)/wit --world actor bindings $(@D)/room
 	ruff format --quiet --no-cache --diff $<

@@ -13,7 +13,7 @@ mkdir -p "$out" "$tree"/share/{bash-completion/completions,zsh/vendor-completion
 install -D --strip "$binary" "$tree/bin/charter"
 install -D --strip "$binary-module-minetest" "$tree/libexec/charter/charter-module-minetest"
 install -D --strip "$binary-module-acl" "$tree/libexec/charter/charter-module-acl"
-install -Dm644 -t "$tree/share/charter/proto" crates/modules/module-protocol/proto/{module,runtime}.proto crates/modules/plugin/proto/*
+install -Dm644 -t "$tree/share/charter/proto" crates/extensions/module-protocol/proto/{module,runtime}.proto crates/extensions/plugin/proto/*
 install -Dm644 -t "$tree/share/charter/monitoring" "$deploy"/monitoring/*
 install -Dm644 -t "$tree/lib/systemd/system" "$deploy"/{charter,charter-feed@,charter-sync@}.service
 install -Dm644 "$deploy/charter.sysusers" "$tree/lib/sysusers.d/charter.conf"

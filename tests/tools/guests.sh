@@ -6,7 +6,7 @@ set -euo pipefail
 verb=${1:?write or check}
 toolchain=$(realpath --canonicalize-missing "${2:?the folder of the toolchain}")
 cd "$(dirname "$0")/../.."
-guests=(crates/deploys/actors/tests/probe crates/deploys/actors/examples/counter)
+guests=(crates/extensions/actors/tests/probe crates/extensions/actors/examples/counter)
 
 # Runs in the folder of a guest, and leaves its component in the shared target folder.
 build() {
@@ -44,7 +44,7 @@ done
 
 # shellcheck disable=SC2016 # the backticks are Markdown's
 if ! sed -n '/^```rust$/,/^```$/{//!p}' docs/deploys/writing-actors.md |
-  diff - crates/deploys/actors/examples/counter/src/lib.rs; then
+  diff - crates/extensions/actors/examples/counter/src/lib.rs; then
   echo "docs/deploys/writing-actors.md prints another counter than the example" >&2
   exit 1
 fi

@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { built, ROOT } from "../support/programs";
 import { expect, test } from "../support/test";
 
-const PROBE = join(ROOT, "crates/deploys/actors/tests/probe.wasm");
+const PROBE = join(ROOT, "crates/extensions/actors/tests/probe.wasm");
 
 const sha256 = (content: string | Buffer) => createHash("sha256").update(content).digest("hex");
 

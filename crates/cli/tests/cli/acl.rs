@@ -4,7 +4,7 @@ use crate::support::{Home, Server};
 use serde_json::Value;
 use std::collections::BTreeSet;
 
-const EXAMPLES: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../acl/acl/tests/acl/proposal");
+const EXAMPLES: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../extensions/acl/tests/acl/proposal");
 
 pub(crate) fn demo() -> (tempfile::TempDir, Server, Home) {
     let data = tempfile::tempdir().unwrap();

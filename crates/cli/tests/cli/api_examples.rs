@@ -88,7 +88,7 @@ fn examples_of_the_api_work_as_printed() {
     let folder = tempfile::tempdir().unwrap();
     let bucket = folder.path().join("bucket");
     fs::create_dir(&bucket).unwrap();
-    let actor = Path::new(ROOT).join("crates/deploys/actors/examples/counter.wasm");
+    let actor = Path::new(ROOT).join("crates/extensions/actors/examples/counter.wasm");
     fs::copy(actor, folder.path().join("counter.wasm")).unwrap();
     let module = program("charter-module-minetest");
     let settings = [("CHARTER_BUCKET", bucket.to_str().unwrap()), ("CHARTER_DECISION_DAYS", "7")];

@@ -295,7 +295,7 @@ fn on_new_installation(file: &Path) -> String {
 fn access_is_kept_in_files() {
     on_new_installation(&Path::new(FOLDER).join("acl.md"));
     let page = crate::manual::read_page("reference/acl-language.md");
-    assert!(page.contains(include_str!("../../../acl/acl-charter/src/default_mapping.yaml")));
+    assert!(page.contains(include_str!("../../../extensions/acl-charter/src/default_mapping.yaml")));
 }
 
 #[test]
@@ -331,7 +331,7 @@ fn walkthroughs_work_as_printed() {
         })
         .concat();
     assert!(!printed.contains("[exit "), "{printed}");
-    assert!(printed.contains(include_str!("../../../modules/module-sdk/example/notes.rs")));
+    assert!(printed.contains(include_str!("../../../extensions/module-sdk/example/notes.rs")));
 }
 
 #[test]

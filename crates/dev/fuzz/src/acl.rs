@@ -53,15 +53,15 @@ fn without_locations(mut declarations: Vec<Declaration>) -> Vec<Declaration> {
 }
 
 pub(crate) fn seeds() -> Seeds {
-    let mut texts = seeds::texts("crates/acl/acl/tests/acl/proposal", ".pp")?;
+    let mut texts = seeds::texts("crates/extensions/acl/tests/acl/proposal", ".pp")?;
     texts.extend(seeds::texts("tests/fixtures/sqlite-4/acl", ".pp")?);
     let valid = texts.iter().filter_map(|text| parse("a.pp", text).ok());
     let in_yaml: Vec<_> = valid.map(|declarations| write(Notation::Yaml, &declarations)).collect();
     texts.extend(in_yaml);
     texts.extend(seeds::code_blocks("docs/reference/acl-language.md", "yaml")?);
-    texts.extend(seeds::literals("crates/acl/acl/tests/acl/canonical_form.rs")?);
-    texts.extend(seeds::literals("crates/acl/acl/tests/acl/refusals.rs")?);
-    texts.extend(seeds::literals("crates/acl/acl/tests/acl/from_puppet.rs")?);
-    texts.push(seeds::text("crates/acl/acl/tests/acl/catalog.json")?);
+    texts.extend(seeds::literals("crates/extensions/acl/tests/acl/canonical_form.rs")?);
+    texts.extend(seeds::literals("crates/extensions/acl/tests/acl/refusals.rs")?);
+    texts.extend(seeds::literals("crates/extensions/acl/tests/acl/from_puppet.rs")?);
+    texts.push(seeds::text("crates/extensions/acl/tests/acl/catalog.json")?);
     Ok(seeds::as_bytes(texts))
 }

@@ -33,8 +33,8 @@ fn check_sddl(descriptor: &Descriptor, domain: Option<&Sid>) {
 }
 
 pub(crate) fn seeds() -> Seeds {
-    let mut texts = seeds::literals("crates/acl/security-descriptor/tests/descriptors/formats.rs")?;
-    texts.extend(seeds::literals("crates/acl/security-descriptor/tests/descriptors/semantics.rs")?);
+    let mut texts = seeds::literals("crates/extensions/security-descriptor/tests/descriptors/formats.rs")?;
+    texts.extend(seeds::literals("crates/extensions/security-descriptor/tests/descriptors/semantics.rs")?);
     texts.extend(seeds::text("tests/fixtures/sqlite-4/acl/files.sddl")?.lines().map(str::to_owned));
     let valid = texts.iter().filter_map(|text| Descriptor::from_sddl(text, None).ok());
     let binary: Vec<_> = valid.filter_map(|descriptor| descriptor.to_bytes().ok()).collect();

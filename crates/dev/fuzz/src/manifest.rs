@@ -46,7 +46,7 @@ pub(crate) fn seeds() -> Seeds {
         texts.push(seeds::text(&format!("{app}/{version}/manifest"))?);
         texts.push(seeds::text(&format!("{app}/{version}/counter.config"))?);
     }
-    texts.extend(seeds::literals("crates/deploys/deploy-bucket/tests/deploys/manifest.rs")?);
-    texts.extend(seeds::literals("crates/deploys/deploy-bucket/tests/deploys/config_files.rs")?);
+    texts.extend(seeds::literals("crates/extensions/deploy-bucket/tests/deploys/manifest.rs")?);
+    texts.extend(seeds::literals("crates/extensions/deploy-bucket/tests/deploys/config_files.rs")?);
     Ok(seeds::as_bytes(texts))
 }

@@ -11,11 +11,9 @@ use std::collections::BTreeSet;
 const LAYERS: &[&str] = &[
     "crates/cli",
     "crates/server",
-    "crates/acl",
-    "crates/deploys",
+    "crates/extensions",
     "crates/escalation",
     "crates/oversight",
-    "crates/modules",
     "crates/sdk",
     "crates/api",
     "crates/core",

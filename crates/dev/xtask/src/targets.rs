@@ -74,9 +74,9 @@ mod tests {
         for (path, text, faults) in [
             ("crates/api/api-types/src/new.rs", "#[test]\nfn one() {}", 1),
             ("crates/api/api-types/src/new.rs", "/// ```\n/// ```", 1),
-            ("crates/deploys/actors/src/bin/actors.rs", "#[tokio::test]", 1),
-            ("crates/deploys/actors/src/new.rs", "#[tokio::test]", 0),
-            ("crates/acl/acl/tests/acl/new.rs", "#[test]", 0),
+            ("crates/extensions/actors/src/bin/actors.rs", "#[tokio::test]", 1),
+            ("crates/extensions/actors/src/new.rs", "#[tokio::test]", 0),
+            ("crates/extensions/acl/tests/acl/new.rs", "#[test]", 0),
         ] {
             let tree = Tree { files: vec![File { path: path.into(), text: text.into() }], ..Tree::default() };
             assert_eq!(check(&tree).unwrap().len(), faults, "{path}: {text}");

@@ -9,7 +9,7 @@ const CHAT: &str = "/apps/acme/chat";
 
 /// Returns the example actor, in Base64.
 fn component() -> String {
-    BASE64_STANDARD.encode(include_bytes!("../../../deploys/actors/examples/counter.wasm"))
+    BASE64_STANDARD.encode(include_bytes!("../../../extensions/actors/examples/counter.wasm"))
 }
 
 /// Returns a body that a route accepts.

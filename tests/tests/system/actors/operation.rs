@@ -20,7 +20,7 @@ use tokio_tungstenite::tungstenite::{
 };
 
 const MANUAL: &str = include_str!("../../../../docs/reference/metrics.md");
-const COUNTER: &[u8] = include_bytes!("../../../../crates/deploys/actors/examples/counter.wasm");
+const COUNTER: &[u8] = include_bytes!("../../../../crates/extensions/actors/examples/counter.wasm");
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = "tests deploys with buckets or actor nodes: make test SUITE=deploys"]

@@ -23,7 +23,8 @@ async fn room_chats_keeps_its_history_and_calls_the_counter() {
     charter_test_services::Tool::COMPONENTIZE.require().unwrap();
     let fixture = Fixture::on_folder().await;
     fixture.write("room.wasm", fs::read(ROOM).expect("`make test SUITE=deploys` builds the room"));
-    fixture.write("counter.wasm", include_bytes!("../../../../crates/deploys/actors/examples/counter.wasm"));
+    fixture
+        .write("counter.wasm", include_bytes!("../../../../crates/extensions/actors/examples/counter.wasm"));
     fixture
         .deploy("--actor room=room.wasm --actor counter=counter.wasm --access counter=existing")
         .await

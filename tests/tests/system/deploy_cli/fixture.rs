@@ -9,7 +9,7 @@ use serde_json::json;
 use std::{fs, path::PathBuf, process::Stdio};
 use tokio::process::{Child, Command};
 
-const PROBE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../crates/deploys/actors/tests/probe.wasm");
+const PROBE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../crates/extensions/actors/tests/probe.wasm");
 
 pub(crate) struct Fixture {
     pub(crate) fleet: Fleet,

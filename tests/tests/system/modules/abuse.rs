@@ -74,7 +74,7 @@ async fn every_call_is_limited_by_both_the_user_and_the_module() {
         ("transfer_object", json!({"object": object, "owner": "ada"}), 403, "{}"),
         ("delete_object", json!({"object": object}), 403, "{}"),
     ];
-    let proto = include_str!("../../../../crates/modules/module-protocol/proto/module.proto");
+    let proto = include_str!("../../../../crates/extensions/module-protocol/proto/module.proto");
     let declared = proto.split("oneof call {").nth(1).unwrap().split('}').next().unwrap();
     assert_eq!(
         declared.matches(" = ").count(),

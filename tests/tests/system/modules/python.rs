@@ -20,7 +20,7 @@ async fn example_runs_and_a_missing_import_is_named() {
     let mut protoc = std::process::Command::new(installed("protoc").unwrap());
     protoc.arg("--python_out").arg(fixture.folder.path()).arg("module.proto");
     assert!(
-        protoc.current_dir(root.join("crates/modules/module-protocol/proto")).status().unwrap().success()
+        protoc.current_dir(root.join("crates/extensions/module-protocol/proto")).status().unwrap().success()
     );
     fixture.cli(&install);
     assert_eq!(fixture.cli("application module call NAME GET greeting"), "Hello, ada\n");

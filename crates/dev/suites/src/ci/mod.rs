@@ -154,8 +154,8 @@ mod tests {
     #[ignore = "needs git: make test SUITE=ci"]
     fn suite_of_the_newest_change_follows_those_that_always_run() {
         for (file, expected) in [
-            ("crates/escalation/kubernetes/src/connector/plan.rs", "kubernetes"),
-            ("crates/deploys/actors/src/node.rs", "deploys"),
+            ("crates/extensions/kubernetes/src/connector/plan.rs", "kubernetes"),
+            ("crates/extensions/actors/src/node.rs", "deploys"),
             ("crates/storage/store-postgres/src/lib.rs", "faults"),
             ("crates/storage/store-sqlite/src/lib.rs", "instructions"),
         ] {
@@ -171,7 +171,7 @@ mod tests {
     #[ignore = "needs git: make test SUITE=ci"]
     fn suite_that_failed_comes_before_the_changed_suites() {
         let history = History { failed: ["file-servers".to_owned()].into(), ..History::default() };
-        let order = order_after_change_of("crates/deploys/actors/src/node.rs", &history);
+        let order = order_after_change_of("crates/extensions/actors/src/node.rs", &history);
         assert_eq!(order[3..5], ["file-servers", "deploys"]);
     }
 

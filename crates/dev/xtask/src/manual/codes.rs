@@ -7,14 +7,14 @@ use charter_server::FEATURES;
 
 /// The folders whose source has codes as text.
 pub(super) const FOLDERS: &[&str] = &[
-    "crates/acl/acl-agent/src/",
+    "crates/extensions/acl-agent/src/",
     "crates/commands/src/history/",
-    "crates/deploys/actors/src/",
-    "crates/deploys/deploy-bucket/src/",
-    "crates/deploys/deploy-host/src/routes/",
-    "crates/modules/agent/src/",
-    "crates/modules/minetest/src/",
-    "crates/modules/module-sdk/src/",
+    "crates/extensions/actors/src/",
+    "crates/extensions/deploy-bucket/src/",
+    "crates/extensions/deploy-host/src/routes/",
+    "crates/extensions/agent/src/",
+    "crates/extensions/minetest/src/",
+    "crates/extensions/module-sdk/src/",
     "crates/sdk/bus-nats/src/",
     "crates/sdk/follower/src/",
     "projections/policy/src/features/",

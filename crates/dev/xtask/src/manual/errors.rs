@@ -103,7 +103,7 @@ mod tests {
     fn missing_and_unused_codes_are_reported() {
         let file = |path: &str, text: &str| File { path: path.to_owned(), text: text.to_owned() };
         let source = r#"f(StatusCode::GONE, "gone"); f(409, "busy"); f(503, "slow"); f(7, "field"); "old""#;
-        let files = vec![file("crates/modules/agent/src/connection.rs", source)];
+        let files = vec![file("crates/extensions/agent/src/connection.rs", source)];
         let tree = Tree { files, ..Tree::default() };
         let complete = "| 410 | `gone` | see `field` |\n| `busy`, `slow`, `old` | wait |\n";
         assert_eq!(check(&tree, complete), Vec::<String>::new());

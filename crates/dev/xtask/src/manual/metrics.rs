@@ -9,12 +9,12 @@ pub(super) const PAGE: &str = "docs/reference/metrics.md";
 
 /// The folders that record the metrics which the server's table lacks. Their names are literals in the source.
 const FOLDERS: &[&str] = &[
-    "crates/deploys/actors/src/",
+    "crates/extensions/actors/src/",
     "crates/sdk/bus-nats/src/",
     "crates/sdk/follower/src/",
     "crates/sdk/sync/src/",
     "crates/escalation/escalation-host/src/",
-    "crates/escalation/kubernetes/src/",
+    "crates/extensions/kubernetes/src/",
 ];
 const PREFIXES: &[&str] = &[
     "charter_actors_",

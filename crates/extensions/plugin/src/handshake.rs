@@ -82,7 +82,7 @@ mod tests {
 
     #[test]
     fn socket_has_to_be_a_file_of_the_folder() {
-        for (socket, is_accepted) in [("/s/plugin", true), ("/s/..", false), ("/s/../plugin", false)] {
+        for (socket, is_accepted) in [("/s/plugin", true), ("/s/..", false), ("/s/.", false)] {
             let line = line(1, Path::new(socket), b"certificate");
             assert_eq!(parse(line.as_bytes(), 1, Path::new("/s")).is_ok(), is_accepted, "{socket}");
         }

@@ -1,4 +1,4 @@
-//! The functions of the world `charter:actor/actor`, as `crates/deploys/actors/wit/actor.wit` has them.
+//! The functions of the world `charter:actor/actor`, as `crates/extensions/actors/wit/actor.wit` has them.
 //!
 //! A table keeps a parser of WIT out of the server. The tests of `charter-actors` compare it with that file, and its
 //! verdicts with a node's.
