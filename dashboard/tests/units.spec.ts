@@ -137,7 +137,7 @@ test("the timeline has each user in one row and each period in one bar, and its 
 });
 
 test("an export guards the same formulas as the command line, and also numbers", () => {
-  const file = join(SOURCE, "../../crates/sdk/import-files/formula-examples.json");
+  const file = join(SOURCE, "../../crates/data/import-files/formula-examples.json");
   const examples = JSON.parse(readFileSync(file, "utf8")) as { cell: string; written: string }[];
   for (const { cell, written } of [...examples, { cell: "00123", written: "'00123" }]) {
     expect(toCsv([[cell]])).toBe(`\uFEFF"${written.replaceAll('"', '""')}"\r\n`);

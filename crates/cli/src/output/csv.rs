@@ -108,7 +108,7 @@ mod tests {
     #[test]
     fn formula_after_a_separator_is_escaped_and_restored() {
         // The dashboard's writer is tested with the same examples.
-        let examples = include_str!("../../../sdk/import-files/formula-examples.json");
+        let examples = include_str!("../../../data/import-files/formula-examples.json");
         for example in serde_json::from_str::<Vec<Value>>(examples).unwrap() {
             let cell = example["cell"].as_str().unwrap();
             let escaped = example["written"].as_str().unwrap();

@@ -199,7 +199,7 @@ fn exports_of_directories_are_imported_as_they_come() {
     let mut terminal = Terminal::new();
     terminal
         .variables
-        .push(("SAMPLES", Path::new(env!("CARGO_MANIFEST_DIR")).join("../api/people-lists/samples")));
+        .push(("SAMPLES", Path::new(env!("CARGO_MANIFEST_DIR")).join("../data/people-lists/samples")));
     let folder = terminal.folder();
     terminal
         .run("echo 'correct horse battery staple' | charter setup --username ada --password-stdin", folder);

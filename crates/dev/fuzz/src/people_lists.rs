@@ -34,10 +34,10 @@ pub(crate) fn run(input: &[u8]) -> bool {
 pub(crate) fn seeds() -> Seeds {
     let mut texts = Vec::new();
     for tests in ["mod", "groups", "statuses"] {
-        texts.extend(seeds::literals(&format!("crates/api/people-lists/src/tests/{tests}.rs"))?);
+        texts.extend(seeds::literals(&format!("crates/data/people-lists/src/tests/{tests}.rs"))?);
     }
     for ending in [".csv", ".ldf"] {
-        texts.extend(seeds::texts("crates/api/people-lists/samples", ending)?);
+        texts.extend(seeds::texts("crates/data/people-lists/samples", ending)?);
     }
     Ok(seeds::as_bytes(texts))
 }

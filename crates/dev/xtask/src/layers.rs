@@ -14,9 +14,11 @@ const LAYERS: &[&str] = &[
     "crates/extensions",
     "crates/escalation",
     "crates/oversight",
+    "crates/applications",
     "crates/sdk",
     "crates/api",
     "crates/core",
+    "crates/data",
     "replay-tools",
     "crates/storage",
     "crates/commands",
@@ -26,8 +28,7 @@ const LAYERS: &[&str] = &[
 ];
 /// The folders beside all layers. Their crates may depend on any, and only tests may depend on them.
 const BESIDE: &[&str] = &["crates/dev", "tests"];
-/// The one exception: `charter bench gen` generates workloads.
-const GENERATOR: Dependency = Dependency { of: "cli", on: "workloads" };
+
 /// Crates that nothing may depend on, not even tests.
 const NEVER_BELOW: &[&str] = &["bench", "fuzz", "shared-features", "xtask", "tests"];
 
@@ -129,7 +130,7 @@ fn wrong_directions(workspace: &Workspace, member: &Member) -> Vec<String> {
             _ if NEVER_BELOW.contains(&other_name) => false,
             _ if edge.dev => true,
             (Some(layer), Some(other_layer)) => layer <= other_layer,
-            (Some(_), None) => name == GENERATOR.of && other_name == GENERATOR.on,
+            (Some(_), None) => false,
             (None, _) => true,
         };
         if !is_allowed {

@@ -15,7 +15,7 @@ pub(super) const FOLDERS: &[&str] = &[
     "crates/extensions/agent/src/",
     "crates/extensions/minetest/src/",
     "crates/extensions/module-sdk/src/",
-    "crates/sdk/bus-nats/src/",
+    "crates/storage/bus-nats/src/",
     "crates/sdk/follower/src/",
     "projections/policy/src/features/",
 ];

@@ -10,9 +10,9 @@ pub(super) const PAGE: &str = "docs/reference/metrics.md";
 /// The folders that record the metrics which the server's table lacks. Their names are literals in the source.
 const FOLDERS: &[&str] = &[
     "crates/extensions/actors/src/",
-    "crates/sdk/bus-nats/src/",
+    "crates/storage/bus-nats/src/",
     "crates/sdk/follower/src/",
-    "crates/sdk/sync/src/",
+    "crates/applications/sync/src/",
     "crates/escalation/escalation-host/src/",
     "crates/extensions/kubernetes/src/",
 ];
