@@ -134,7 +134,9 @@ mod tests {
     fn every_suite_is_complete_and_names_known_tools_and_steps() {
         let table = Table::read().unwrap();
         let tools = fs::read_to_string(checkout::root().join("tests/tools/tools.sh")).unwrap();
-        let makefile = fs::read_to_string(checkout::root().join("Makefile")).unwrap();
+        let read = |file| fs::read_to_string(checkout::root().join(file)).unwrap();
+        let makefile =
+            ["Makefile", "tests/steps.mk", "packaging/packages.mk", "crates/dev/tasks.mk"].map(read).concat();
         let rules = makefile.lines().filter_map(|line| Some(line.split_once(':')?.0));
         let targets: BTreeSet<_> = rules.flat_map(|targets| targets.split(' ')).collect();
         for suite in &table.suites {

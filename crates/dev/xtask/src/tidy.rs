@@ -68,7 +68,7 @@ fn check_file(tree: &Tree, file: &File) -> Vec<String> {
 }
 
 fn is_source(path: &str) -> bool {
-    [".rs", ".sh", ".py", ".ts", ".tsx", ".js", ".sql"].iter().any(|end| path.ends_with(end))
+    [".rs", ".sh", ".py", ".ts", ".tsx", ".js", ".sql", ".mk"].iter().any(|end| path.ends_with(end))
         || path == "Makefile"
         || path == ".ci/run"
 }
