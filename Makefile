@@ -53,9 +53,9 @@ SERVICES_FOLDER := target/services
 CHARTER := $(QUICK)/charter
 
 # Builds the named programs into $(QUICK). The compiled crates are shared with the tests, but the programs have a folder
-# of their own, because the tests' `charter` obeys seeded bugs.
+# of their own, because the tests' `charter` obeys seeded bugs. The second argument selects further packages.
 define build-programs
-CARGO_BUILD_BUILD_DIR=$(BUILT) $(CARGO) build $(FLAGS) --target-dir $(BUILT)/run $(addprefix --bin ,$(1))
+CARGO_BUILD_BUILD_DIR=$(BUILT) $(CARGO) build $(FLAGS) $(2) --target-dir $(BUILT)/run $(addprefix --bin ,$(1))
 @mkdir -p $(QUICK)
 @rm -f $(addprefix $(QUICK)/,$(1))
 @ln $(addprefix $(BUILT)/run/debug/,$(1)) $(QUICK)
@@ -95,10 +95,10 @@ minetest: need-cargo need-cc ## build the modules, their runtimes and the agent,
 	$(call build-programs,charter $(MODULE_PROGRAMS))
 
 kubernetes: need-cargo need-cc ## build the connector and `kubectl escalate`, beside the program of `make run`
-	$(call build-programs,charter $(PROGRAMS_connector))
+	$(call build-programs,charter $(PROGRAMS_connector),$(SELECTED))
 
 actors: need-cargo need-cc ## build the node that runs actors, beside the program of `make run`
-	$(call build-programs,$(PROGRAMS_actor-node))
+	$(call build-programs,$(PROGRAMS_actor-node),$(SELECTED))
 
 services: need-cargo need-cc need-postgres need-nats ## start a throw-away PostgreSQL and NATS; prints their URLs
 	$(call build-programs,charter-services)

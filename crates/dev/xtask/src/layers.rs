@@ -32,11 +32,6 @@ const BESIDE: &[&str] = &["crates/dev", "tests"];
 /// Crates that nothing may depend on, not even tests.
 const NEVER_BELOW: &[&str] = &["bench", "fuzz", "shared-features", "xtask", "tests"];
 
-struct Dependency {
-    of: &'static str,
-    on: &'static str,
-}
-
 /// Crates that must not reach others, directly or through any number of crates, although the layers would allow it.
 struct Separation {
     crates: &'static [&'static str],
