@@ -9,8 +9,10 @@ use crate::{
     suspended::Suspended,
     tables::{Reader, Reading},
 };
-use charter_client::Client;
-use charter_client::types::{ComparisonRequest, Withhold};
+use charter_client::{
+    Client,
+    types::{ComparisonRequest, Withhold},
+};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use uuid::Uuid;
 

@@ -42,17 +42,19 @@ pub(crate) struct Waiting {
     shares: Vec<Arc<Vec<i64>>>,
     first_id: i64,
     last_id: i64,
+    /// The oldest mark that names the part itself. A container also waits for the marks of its users.
+    first_own_id: Option<i64>,
     pub(crate) age: Age,
 }
 
 impl Waiting {
     pub(crate) fn of_mark(id: i64, age: Age) -> Self {
-        Self { shares: vec![Arc::new(vec![id])], first_id: id, last_id: id, age }
+        Self { shares: vec![Arc::new(vec![id])], first_id: id, last_id: id, first_own_id: Some(id), age }
     }
 
     /// Stands for a difference that a pass has found and could not repair.
     pub(crate) const fn without_mark(age: Age) -> Self {
-        Self { shares: Vec::new(), first_id: 0, last_id: 0, age }
+        Self { shares: Vec::new(), first_id: 0, last_id: 0, first_own_id: None, age }
     }
 
     pub(crate) fn ids(&self) -> impl Iterator<Item = i64> {
@@ -67,6 +69,7 @@ impl Waiting {
             shares: vec![Arc::clone(&ids)],
             first_id,
             last_id: first_id,
+            first_own_id: None,
             age,
         })
     }
@@ -75,6 +78,7 @@ impl Waiting {
         self.shares.extend(other.shares);
         self.first_id = self.first_id.min(other.first_id);
         self.last_id = self.last_id.max(other.last_id);
+        self.first_own_id = self.first_own_id.into_iter().chain(other.first_own_id).min();
         self.age = self.age.oldest(other.age);
     }
 
@@ -95,6 +99,7 @@ pub(super) struct Backlog {
     waiting: BTreeMap<Part, Waiting>,
     by_first: BTreeSet<(i64, Part)>,
     by_last: BTreeSet<(i64, Part)>,
+    by_first_own: BTreeSet<(i64, Part)>,
 }
 
 impl Backlog {
@@ -105,6 +110,7 @@ impl Backlog {
         }
         self.by_first.insert((waiting.first_id, part.clone()));
         self.by_last.insert((waiting.last_id, part.clone()));
+        self.by_first_own.extend(waiting.first_own_id.map(|id| (id, part.clone())));
         self.waiting.insert(part, waiting);
     }
 
@@ -124,10 +130,18 @@ impl Backlog {
         }
     }
 
+    /// Returns the parts that a mark names, oldest first.
+    pub(super) fn named_by_marks(&self) -> impl Iterator<Item = &(i64, Part)> {
+        self.by_first_own.iter()
+    }
+
     pub(super) fn remove(&mut self, part: &Part) -> Option<Waiting> {
         let waiting = self.waiting.remove(part)?;
         self.by_first.remove(&(waiting.first_id, part.clone()));
         self.by_last.remove(&(waiting.last_id, part.clone()));
+        if let Some(id) = waiting.first_own_id {
+            self.by_first_own.remove(&(id, part.clone()));
+        }
         Some(waiting)
     }
 }

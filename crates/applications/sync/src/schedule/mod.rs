@@ -16,8 +16,9 @@ use std::{
     time::Instant,
 };
 
-/// How many users one job compares.
+/// How many users one job of a pass compares.
 pub(crate) const USERS_IN_JOB: usize = 500;
+const OLDEST_USERS_IN_JOB: usize = 200;
 /// A job for the newest marks is smaller, so that its worker is soon free for the next mark.
 const NEWEST_USERS_IN_JOB: usize = 50;
 
@@ -28,6 +29,7 @@ pub(crate) enum Lane {
     Ordinary,
     /// The newest marks of users, whose jobs read no other table than the users'.
     Users,
+    /// The newest marks of containers.
     Newest,
 }
 
@@ -170,7 +172,7 @@ impl Schedule {
         let is_free = |(_, part): &&(i64, Part)| {
             !self.running.contains(part) && !widened().any(|task| task.job.parts.contains(part))
         };
-        let count = if end == End::Oldest { USERS_IN_JOB } else { NEWEST_USERS_IN_JOB };
+        let count = self.users_to_take(lane);
         let mut users = self.users.in_order(end).filter(is_free).take(count).peekable();
         let place =
             self.places.in_order(end).find(is_free).filter(|(place_id, _)| match (lane, users.peek()) {
@@ -178,7 +180,11 @@ impl Schedule {
                 (_, None) => true,
                 (_, Some((user_id, _))) => (place_id < user_id) == (end == End::Oldest),
             });
-        let parts: Vec<Part> = match place {
+        // A container's own mark may take access away, so it does not wait behind the marks of users. The worker for
+        // the newest marks can't do this alone: while marks come faster than it works, it never returns to an earlier
+        // mark.
+        let named = (lane == Lane::Ordinary).then(|| self.places.named_by_marks().find(is_free)).flatten();
+        let parts: Vec<Part> = match named.or(place) {
             Some((_, part)) => vec![part.clone()],
             None => users.by_ref().map(|(_, part)| part.clone()).collect(),
         };
@@ -189,6 +195,18 @@ impl Schedule {
             task.marks.insert(part, waiting);
         }
         task.is_marked().then_some(task)
+    }
+
+    /// The server makes one change at a time, so a revocation waits behind every batch of users that was sent before.
+    /// Therefore only one large batch runs at a time, and the worker for the newest containers takes none.
+    fn users_to_take(&self, lane: Lane) -> usize {
+        match lane {
+            Lane::Users => NEWEST_USERS_IN_JOB,
+            Lane::Ordinary if self.running.iter().filter_map(Part::user).count() < OLDEST_USERS_IN_JOB => {
+                OLDEST_USERS_IN_JOB
+            }
+            Lane::Ordinary | Lane::Newest => 0,
+        }
     }
 
     fn take_unmarked(&mut self) -> Option<Task> {

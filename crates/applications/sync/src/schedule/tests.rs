@@ -43,8 +43,24 @@ fn newest_marks_pass_a_backlog_and_users_are_compared_in_batches() {
     mark(&mut schedule, 2_002, container("a"));
 
     assert!(schedule.start(Users).unwrap().job.parts.contains(&user(900)));
-    assert_eq!(schedule.start(Ordinary).unwrap().job, Job::of((1..=500).map(user)));
     assert_eq!(schedule.start(Newest).unwrap().job, job(&["a"]));
+    assert_eq!(schedule.start(Ordinary).unwrap().job, Job::of((1..=200).map(user)));
+    // A further batch would only lengthen the server's queue.
+    assert!(schedule.start(Ordinary).is_none() && schedule.start(Newest).is_none());
+}
+
+#[test]
+fn marked_container_passes_users_and_their_containers_although_newer_marks_keep_coming() {
+    let mut schedule = Schedule::new(1);
+    mark(&mut schedule, 2, Part::User("2".to_owned()));
+    let of_user = Waiting::shared(vec![1], Age::since(Timestamp::MIN)).next().unwrap();
+    schedule.add_marks(container("of a user"), of_user);
+    mark(&mut schedule, 3, container("a"));
+    mark(&mut schedule, 4, container("b"));
+
+    assert_eq!(schedule.start(Newest).unwrap().job, job(&["b"]));
+    assert_eq!(schedule.start(Ordinary).unwrap().job, job(&["a"]));
+    assert_eq!(schedule.start(Ordinary).unwrap().job, job(&["of a user"]));
 }
 
 #[test]

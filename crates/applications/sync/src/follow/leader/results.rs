@@ -9,6 +9,7 @@ use crate::{
     report::Fault,
     schedule::{Age, Task, Waiting},
 };
+use charter_backoff::Backoff;
 use std::{
     collections::BTreeSet,
     time::{Duration, Instant},
@@ -200,5 +201,5 @@ impl Leader {
 
 /// The wait doubles with each setback, beginning with a quarter of a second.
 fn wait_after(setbacks: u32) -> Duration {
-    Duration::from_millis(250).saturating_mul(2_u32.saturating_pow(setbacks))
+    Backoff::new(Duration::from_millis(250), Duration::MAX).after_failures(setbacks)
 }
