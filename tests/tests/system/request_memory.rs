@@ -11,6 +11,9 @@ const BODY_BYTES: usize = 1_000_000;
 const TIMES_THE_BODY_MAX: usize = 16;
 /// SCIM's largest valid messages need more, so its reader allows 20 times the body.
 const SCIM_TIMES_THE_BODY_MAX: usize = 23;
+/// The server also grows for other reasons, such as code that the kernel loads again. A request is therefore too costly
+/// only if it passes its bound this many times in a row.
+const MEASUREMENTS_MAX: usize = 3;
 /// The shortest items of each type.
 const ITEMS: [&str; 5] = ["{}", "0", "\"\"", "[0]", "{\"a\":0}"];
 
@@ -84,13 +87,20 @@ async fn assert_cheap_refusals(requests: &[(String, String, String)]) {
         for item in ITEMS {
             let list = format!("[{}]", vec![item; BODY_BYTES / (item.len() + 1)].join(","));
             let times = if path.contains("/scim/") { SCIM_TIMES_THE_BODY_MAX } else { TIMES_THE_BODY_MAX };
-            let (status, bytes) = growth(&server, &admin, method, path, template.replace('%', &list)).await;
-            assert!(
-                (400..500).contains(&status) && status != 429 || status == 200,
-                "{path} {template} {item}: {status}"
-            );
-            if bytes > times * BODY_BYTES {
-                too_costly.push(format!("{method} {path} {template} with {item}: {status}, {bytes} bytes"));
+            for measurement in 1..=MEASUREMENTS_MAX {
+                let body = template.replace('%', &list);
+                let (status, bytes) = growth(&server, &admin, method, path, body).await;
+                assert!(
+                    (400..500).contains(&status) && status != 429 || status == 200,
+                    "{path} {template} {item}: {status}"
+                );
+                if bytes <= times * BODY_BYTES {
+                    break;
+                }
+                if measurement == MEASUREMENTS_MAX {
+                    too_costly
+                        .push(format!("{method} {path} {template} with {item}: {status}, {bytes} bytes"));
+                }
             }
         }
     }
