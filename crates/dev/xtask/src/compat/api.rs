@@ -184,7 +184,11 @@ impl<'a> Reader<'a> {
             if let Some(each) = part.get("items") {
                 self.schema(&format!("{name}[]"), each, sender, within);
             }
-            if let Some(each) = part.get("additionalProperties").filter(|each| each.is_object()) {
+            // An object that the server may fill with anything promises nothing, so naming its members is no break.
+            if let Some(each) = part.get("additionalProperties")
+                && let Some(keywords) = each.as_object()
+                && (matches!(sender, Sender::Client) || !keywords.is_empty())
+            {
                 self.schema(&format!("{name}.*"), each, sender, within);
             }
         }
