@@ -44,6 +44,7 @@ pub mod integrations;
 mod item_result;
 mod limits;
 mod lock_out;
+mod meaning;
 pub mod modules;
 pub mod objects;
 pub mod offboarding;

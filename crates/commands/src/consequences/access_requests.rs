@@ -1,11 +1,13 @@
 //! Makes an access request lapse when a command changes what the request asks for. So no other command has to know of
 //! requests.
 
-use crate::{Context, Guard};
+use crate::{
+    Context, Guard,
+    meaning::{Definition, End, Meaning, meaning_of},
+};
 use charter_events::{
-    AccessRequestEvent, AccessRequestId, AccessRequestLapsed, Area, CatalogEvent, ClockCorrected, Content,
-    Event, FeatureEvent, LapseCause, ObjectEvent, ObjectId, PermissionKey, RoleEvent, RoleId, UserEvent,
-    UserId,
+    AccessRequestEvent, AccessRequestId, AccessRequestLapsed, Area, ClockCorrected, Content, Event,
+    FeatureEvent, LapseCause, ObjectId, PermissionKey, RoleId, UserId,
 };
 use charter_policy::{AccessRequest, Policy};
 use std::collections::BTreeSet;
@@ -69,50 +71,23 @@ struct Changes<'e> {
 impl<'e> Changes<'e> {
     #[deny(clippy::wildcard_enum_match_arm)]
     fn note(&mut self, before: &Policy, event: &'e Event) {
-        match event.area() {
-            Area::Role(RoleEvent::PermissionsChanged(e)) if !e.added.is_empty() => {
-                self.grown_roles.extend([e.role])
+        if let Area::Feature(event) = event.area() {
+            self.finished.extend(finished_request(event));
+        }
+        match meaning_of(event) {
+            Meaning::Redefines(Definition::Role(e)) => {
+                self.grown_roles.extend((!e.added.is_empty()).then_some(e.role));
             }
-            Area::Catalog(CatalogEvent::PermissionsRegistered(e)) => {
+            Meaning::Redefines(Definition::Catalog(e)) => {
                 let keys = e.permissions.iter().map(|permission| &permission.key);
                 self.new_keys.extend(keys.filter(|key| before.permission(key.as_str()).is_none()));
             }
-            Area::Role(RoleEvent::Deleted(e)) => self.deleted_roles.extend([e.role]),
-            Area::Object(ObjectEvent::Deleted(e)) => self.deleted_objects.extend([e.object]),
-            Area::User(UserEvent::Suspended(e)) => self.inactive_users.extend([e.user]),
-            Area::User(UserEvent::DeletionScheduled(e)) => self.inactive_users.extend([e.user]),
-            Area::Feature(event) => self.finished.extend(finished_request(event)),
-            Area::Catalog(
-                CatalogEvent::PermissionsDeprecated(_)
-                | CatalogEvent::PermissionsRemoved(_)
-                | CatalogEvent::ObjectTypesRegistered(_)
-                | CatalogEvent::ContainerTypesRegistered(_)
-                | CatalogEvent::ObjectTypesRemoved(_),
-            )
-            | Area::Role(RoleEvent::Created(_) | RoleEvent::Renamed(_) | RoleEvent::PermissionsChanged(_))
-            | Area::Object(
-                ObjectEvent::Created(_)
-                | ObjectEvent::Renamed(_)
-                | ObjectEvent::Moved(_)
-                | ObjectEvent::Transferred(_)
-                | ObjectEvent::InheritanceChanged(_),
-            )
-            | Area::User(
-                UserEvent::Invited(_)
-                | UserEvent::Registered(_)
-                | UserEvent::ProfileChanged(_)
-                | UserEvent::Reactivated(_)
-                | UserEvent::DeletionCancelled(_)
-                | UserEvent::Erased(_),
-            )
-            | Area::Installation(_)
-            | Area::Group(_)
-            | Area::Grant(_)
-            | Area::Credential(_)
-            | Area::Operations(_)
-            | Area::History(_)
-            | Area::Ceiling(_)
-            | Area::Escalation(_) => {}
+            Meaning::Ends(End::Role(role)) => self.deleted_roles.extend([role]),
+            Meaning::Ends(End::Object(object)) => self.deleted_objects.extend([object]),
+            Meaning::Changes(user, change) => {
+                self.inactive_users.extend(change.stops_account().then_some(user))
+            }
+            Meaning::Ends(_) | Meaning::Starts(_) | Meaning::Places(_) | Meaning::Nothing => {}
         }
     }
 

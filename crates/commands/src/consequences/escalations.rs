@@ -3,13 +3,16 @@
 
 use super::concerned_escalations::Concerned;
 use crate::{
-    Context, Guard, Refusal, delegation::content, eligibility_reach::levels_below, staging::apply_events,
+    Context, Guard, Refusal,
+    delegation::content,
+    eligibility_reach::levels_below,
+    meaning::{Definition, End, Meaning, Start, meaning_of},
+    staging::apply_events,
     user_budgets::UserBudgets,
 };
 use charter_events::{
-    Actor, Area, CeilingEvent, CorePermission, Effect, EligibilityWithdrawn, EscalationCancelled,
-    EscalationEvent, EscalationRevoked, Event, GrantEvent, GrantId, GrantRevoked, GroupEvent, ObjectEvent,
-    RoleEvent, Scope, UserEvent, UserId,
+    Actor, CorePermission, Effect, EligibilityWithdrawn, EscalationCancelled, EscalationRevoked, Event,
+    GrantId, GrantRevoked, Scope, UserId,
 };
 use charter_policy::{Caller, Escalation, EscalationState, GrantView, Policy, RequiredDuration};
 use std::collections::BTreeSet;
@@ -150,73 +153,21 @@ fn may_remove_basis(before: &Policy, events: &[Event]) -> bool {
     let has_one_below_folder = || {
         before.unfinished_escalations().any(|escalation| escalation.eligible_on != escalation.request.scope)
     };
-    events.iter().any(|event| match event.area() {
-        Area::Grant(GrantEvent::Revoked(e)) => before.is_escalation_grant(e.grant) || has_self_given(),
-        Area::Grant(GrantEvent::Issued(e)) if e.effect == Effect::Deny => {
+    events.iter().any(|event| match meaning_of(event) {
+        Meaning::Ends(End::Grant(grant)) => before.is_escalation_grant(grant) || has_self_given(),
+        Meaning::Starts(Start::Grant(e)) if e.effect == Effect::Allow => false,
+        Meaning::Starts(Start::Grant(_) | Start::Membership(_)) | Meaning::Places(_) => {
             has_self_given() || has_one_below_folder()
         }
-        Area::Group(GroupEvent::MemberAdded(_))
-        | Area::Object(ObjectEvent::Moved(_))
-        | Area::Object(ObjectEvent::InheritanceChanged(_)) => has_self_given() || has_one_below_folder(),
-        Area::Ceiling(CeilingEvent::Set(_)) => has_self_given(),
-        Area::Grant(GrantEvent::Ended(_))
-        | Area::User(UserEvent::Suspended(_))
-        | Area::User(UserEvent::DeletionScheduled(_))
-        | Area::Group(GroupEvent::MemberRemoved(_))
-        | Area::Role(RoleEvent::PermissionsChanged(_))
-        | Area::Role(RoleEvent::Deleted(_))
-        | Area::Group(GroupEvent::Deleted(_))
-        | Area::Object(ObjectEvent::Deleted(_))
-        | Area::User(UserEvent::Erased(_)) => true,
-        Area::Escalation(event) => is_withdrawal_or_revocation(event),
-        Area::Role(RoleEvent::Created(_) | RoleEvent::Renamed(_))
-        | Area::Group(
-            GroupEvent::Created(_)
-            | GroupEvent::Renamed(_)
-            | GroupEvent::SlugChanged(_)
-            | GroupEvent::ExternalIdChanged(_)
-            | GroupEvent::BuiltInCreated(_),
-        )
-        | Area::Grant(GrantEvent::Issued(_) | GrantEvent::Expired(_) | GrantEvent::KeysRemoved(_))
-        | Area::Object(ObjectEvent::Created(_) | ObjectEvent::Renamed(_) | ObjectEvent::Transferred(_))
-        | Area::User(
-            UserEvent::Invited(_)
-            | UserEvent::Registered(_)
-            | UserEvent::ProfileChanged(_)
-            | UserEvent::Reactivated(_)
-            | UserEvent::DeletionCancelled(_),
-        )
-        | Area::Ceiling(CeilingEvent::Removed(_))
-        | Area::Installation(_)
-        | Area::Catalog(_)
-        | Area::Credential(_)
-        | Area::Operations(_)
-        | Area::History(_)
-        | Area::Feature(_) => false,
+        Meaning::Starts(Start::Ceiling(_)) => has_self_given(),
+        Meaning::Changes(_, change) => change.stops_account(),
+        Meaning::Ends(End::Membership(..) | End::Escalation | End::Role(_) | End::Group | End::Object(_))
+        | Meaning::Redefines(Definition::Role(_)) => true,
+        Meaning::Starts(Start::Eligibility(_))
+        | Meaning::Ends(End::Ceiling(_))
+        | Meaning::Redefines(Definition::Catalog(_))
+        | Meaning::Nothing => false,
     })
-}
-
-#[deny(clippy::wildcard_enum_match_arm)]
-fn is_withdrawal_or_revocation(event: EscalationEvent<'_>) -> bool {
-    match event {
-        EscalationEvent::EligibilityWithdrawn(_) | EscalationEvent::Revoked(_) => true,
-        EscalationEvent::EligibilityGiven(_)
-        | EscalationEvent::Requested(_)
-        | EscalationEvent::Clamped(_)
-        | EscalationEvent::Denied(_)
-        | EscalationEvent::Approved(_)
-        | EscalationEvent::Activated(_)
-        | EscalationEvent::AlarmRaised(_)
-        | EscalationEvent::Extended(_)
-        | EscalationEvent::Cancelled(_)
-        | EscalationEvent::Expired(_)
-        | EscalationEvent::Reviewed(_)
-        | EscalationEvent::Notified(_)
-        | EscalationEvent::DirectReported(_)
-        | EscalationEvent::DirectEnded(_)
-        | EscalationEvent::EndConfirmed(_)
-        | EscalationEvent::ClusterLinked(_) => false,
-    }
 }
 
 fn is_self_given(policy: &Policy, escalation: &Escalation) -> bool {

@@ -3,9 +3,10 @@
 
 use crate::{
     Code, Context, Guard, Refusal,
+    meaning::{AccountChange, Meaning, meaning_of},
     rules::privilege::{is_trusted_caller, not_trusted},
 };
-use charter_events::{Area, CredentialEvent, Event, FactorEvent, FeatureEvent, UserEvent, UserId};
+use charter_events::{Event, UserId};
 use charter_policy::Policy;
 
 /// Refuses the events of a command that open an account with a factor to another user, unless that user is trusted.
@@ -32,50 +33,18 @@ pub(crate) fn require_no_way_past_factors(
 
 #[deny(clippy::wildcard_enum_match_arm)]
 fn opened_account(policy: &Policy, event: &Event) -> Option<UserId> {
-    match event.area() {
-        Area::Feature(FeatureEvent::Factor(FactorEvent::Removed(e))) => Some(e.user),
-        Area::Credential(CredentialEvent::TokenIssued(e)) => Some(e.user),
-        Area::User(UserEvent::ProfileChanged(e)) => {
-            let before = policy.user(e.user)?.profile?.identity;
-            (e.profile.identity.is_some() && e.profile.identity != before).then_some(e.user)
+    let Meaning::Changes(user, change) = meaning_of(event) else { return None };
+    let is_way_past = match change {
+        AccountChange::RemovedFactor | AccountChange::NewToken => true,
+        AccountChange::Profile(e) => {
+            e.profile.identity.is_some() && e.profile.identity != policy.user(user)?.profile?.identity
         }
-        Area::User(
-            UserEvent::Invited(_)
-            | UserEvent::Registered(_)
-            | UserEvent::Suspended(_)
-            | UserEvent::Reactivated(_)
-            | UserEvent::DeletionScheduled(_)
-            | UserEvent::DeletionCancelled(_)
-            | UserEvent::Erased(_),
-        )
-        | Area::Credential(
-            CredentialEvent::PasswordChanged(_)
-            | CredentialEvent::TokenRenewed(_)
-            | CredentialEvent::TokenKept(_)
-            | CredentialEvent::TokenRevoked(_)
-            | CredentialEvent::SessionEnded(_)
-            | CredentialEvent::SessionsEnded(_),
-        )
-        | Area::Installation(_)
-        | Area::Catalog(_)
-        | Area::Role(_)
-        | Area::Group(_)
-        | Area::Grant(_)
-        | Area::Object(_)
-        | Area::Operations(_)
-        | Area::History(_)
-        | Area::Ceiling(_)
-        | Area::Escalation(_)
-        | Area::Feature(
-            FeatureEvent::Factor(FactorEvent::Added(_))
-            | FeatureEvent::Module(_)
-            | FeatureEvent::Agent(_)
-            | FeatureEvent::App(_)
-            | FeatureEvent::Integration(_)
-            | FeatureEvent::AccessRequest(_)
-            | FeatureEvent::AccessReview(_)
-            | FeatureEvent::Home(_)
-            | FeatureEvent::Keeper(_),
-        ) => None,
-    }
+        AccountChange::NewPassword
+        | AccountChange::RemovedPassword
+        | AccountChange::Suspension
+        | AccountChange::ScheduledDeletion
+        | AccountChange::Erasure
+        | AccountChange::Return => false,
+    };
+    is_way_past.then_some(user)
 }

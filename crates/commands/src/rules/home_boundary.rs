@@ -6,11 +6,11 @@
 use crate::{
     Code, Refusal,
     delegation::{home_of_subject, uses_of_scope},
+    meaning::{Meaning, Placement, Start, meaning_of},
 };
 use charter_events::{
-    AccessRequestEvent, Area, CeilingEvent, CeilingSet, Content, EscalationEvent, Event, FeatureEvent,
-    GrantEvent, GroupEvent, GroupId, HomeEvent, IntegrationEvent, ObjectEvent, ObjectId, ObjectMoved,
-    RoleEvent, Scope,
+    AccessRequestEvent, Area, CeilingSet, Content, Event, FeatureEvent, GroupId, HomeEvent, IntegrationEvent,
+    ObjectId, ObjectMoved, Scope,
 };
 use charter_policy::{ContentView, GrantView, Policy};
 
@@ -24,83 +24,30 @@ pub(crate) fn require_homes_respected(policy: &Policy, events: &[Event]) -> Resu
 
 #[deny(clippy::wildcard_enum_match_arm)]
 fn require_respected_by(policy: &Policy, event: &Event) -> Result<(), Refusal> {
-    match event.area() {
-        Area::Grant(GrantEvent::Issued(e)) => {
+    if let Area::Feature(event) = event.area() {
+        return require_respected_by_feature(policy, event);
+    }
+    match meaning_of(event) {
+        Meaning::Starts(Start::Grant(e)) => {
             require_inside(policy, "subject", home_of_subject(policy, e.subject), e.scope)?;
             require_content(policy, &e.content, e.scope)
         }
-        Area::Ceiling(CeilingEvent::Set(e)) => {
+        Meaning::Starts(Start::Ceiling(e)) => {
             require_groups(policy, "binds", e.binds.as_deref().unwrap_or_default(), e.scope)?;
             require_groups(policy, "excepts", &e.excepts, e.scope)
         }
-        Area::Object(ObjectEvent::Moved(e)) => require_nothing_carried_out(policy, e),
-        Area::Escalation(event) => require_respected_by_escalation(policy, event),
-        Area::Feature(event) => require_respected_by_feature(policy, event),
-        Area::Role(
-            RoleEvent::Created(_)
-            | RoleEvent::Renamed(_)
-            | RoleEvent::PermissionsChanged(_)
-            | RoleEvent::Deleted(_),
-        )
-        | Area::Group(
-            GroupEvent::Created(_)
-            | GroupEvent::Renamed(_)
-            | GroupEvent::SlugChanged(_)
-            | GroupEvent::ExternalIdChanged(_)
-            | GroupEvent::MemberAdded(_)
-            | GroupEvent::MemberRemoved(_)
-            | GroupEvent::Deleted(_)
-            | GroupEvent::BuiltInCreated(_),
-        )
-        | Area::Grant(
-            GrantEvent::Revoked(_)
-            | GrantEvent::Ended(_)
-            | GrantEvent::Expired(_)
-            | GrantEvent::KeysRemoved(_),
-        )
-        | Area::Object(
-            ObjectEvent::Created(_)
-            | ObjectEvent::Renamed(_)
-            | ObjectEvent::Transferred(_)
-            | ObjectEvent::InheritanceChanged(_)
-            | ObjectEvent::Deleted(_),
-        )
-        | Area::Ceiling(CeilingEvent::Removed(_))
-        | Area::Installation(_)
-        | Area::Catalog(_)
-        | Area::User(_)
-        | Area::Credential(_)
-        | Area::Operations(_)
-        | Area::History(_) => Ok(()),
-    }
-}
-
-#[deny(clippy::wildcard_enum_match_arm)]
-fn require_respected_by_escalation(policy: &Policy, event: EscalationEvent<'_>) -> Result<(), Refusal> {
-    match event {
-        EscalationEvent::EligibilityGiven(e) => {
-            let given = &e.eligibility;
+        Meaning::Starts(Start::Eligibility(given)) => {
             require_inside(policy, "subject", home_of_subject(policy, given.subject), given.scope)?;
             require_content(policy, &Content::Role(given.role), given.scope)?;
             require_groups(policy, "approvers", given.rules.approvers.as_slice(), given.scope)
         }
-        EscalationEvent::Requested(_)
-        | EscalationEvent::Clamped(_)
-        | EscalationEvent::Denied(_)
-        | EscalationEvent::Approved(_)
-        | EscalationEvent::Activated(_)
-        | EscalationEvent::AlarmRaised(_)
-        | EscalationEvent::Extended(_)
-        | EscalationEvent::Revoked(_)
-        | EscalationEvent::Cancelled(_)
-        | EscalationEvent::Expired(_)
-        | EscalationEvent::Reviewed(_)
-        | EscalationEvent::EligibilityWithdrawn(_)
-        | EscalationEvent::Notified(_)
-        | EscalationEvent::DirectReported(_)
-        | EscalationEvent::DirectEnded(_)
-        | EscalationEvent::EndConfirmed(_)
-        | EscalationEvent::ClusterLinked(_) => Ok(()),
+        Meaning::Places(Placement::Move(e)) => require_nothing_carried_out(policy, e),
+        Meaning::Starts(Start::Membership(_))
+        | Meaning::Places(Placement::Inheritance)
+        | Meaning::Ends(_)
+        | Meaning::Redefines(_)
+        | Meaning::Changes(..)
+        | Meaning::Nothing => Ok(()),
     }
 }
 

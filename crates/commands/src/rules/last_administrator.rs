@@ -5,13 +5,11 @@
 
 use crate::{
     Context, Guard,
+    meaning::{AccountChange, Definition, End, Meaning, meaning_of},
     refusal::{Code, Refusal},
     staging::policy_after,
 };
-use charter_events::{
-    Area, CeilingEvent, CredentialEvent, Event, GrantEvent, GrantId, GroupEvent, Pattern, RoleEvent, Scope,
-    UserEvent, UserId,
-};
+use charter_events::{Event, GrantId, Pattern, Scope, UserId};
 use charter_policy::Policy;
 
 /// Refuses events that would leave the installation without an administrator. If there was none before, nothing is
@@ -51,50 +49,18 @@ fn is_locked_out_by_caller(after: &Policy, user: UserId, ctx: &Context<'_>) -> b
 /// check.
 #[deny(clippy::wildcard_enum_match_arm)]
 fn may_remove_administrator(policy: &Policy, event: &Event) -> bool {
-    match event.area() {
-        Area::User(UserEvent::Suspended(_))
-        | Area::User(UserEvent::DeletionScheduled(_))
-        | Area::User(UserEvent::Erased(_))
-        | Area::User(UserEvent::ProfileChanged(_))
-        | Area::Role(RoleEvent::Deleted(_))
-        | Area::Group(GroupEvent::MemberRemoved(_))
-        | Area::Group(GroupEvent::Deleted(_))
-        | Area::Credential(CredentialEvent::PasswordChanged(_)) => true,
-        Area::Role(RoleEvent::PermissionsChanged(change)) => change.removed.iter().any(Pattern::is_wildcard),
-        Area::Grant(GrantEvent::Revoked(revoked)) => is_global(policy, revoked.grant),
-        Area::Grant(GrantEvent::Ended(ended)) => is_global(policy, ended.grant),
-        Area::Role(RoleEvent::Created(_) | RoleEvent::Renamed(_))
-        | Area::Group(
-            GroupEvent::Created(_)
-            | GroupEvent::Renamed(_)
-            | GroupEvent::SlugChanged(_)
-            | GroupEvent::ExternalIdChanged(_)
-            | GroupEvent::MemberAdded(_)
-            | GroupEvent::BuiltInCreated(_),
-        )
-        | Area::Grant(GrantEvent::Issued(_) | GrantEvent::Expired(_) | GrantEvent::KeysRemoved(_))
-        | Area::User(
-            UserEvent::Invited(_)
-            | UserEvent::Registered(_)
-            | UserEvent::Reactivated(_)
-            | UserEvent::DeletionCancelled(_),
-        )
-        | Area::Credential(
-            CredentialEvent::TokenIssued(_)
-            | CredentialEvent::TokenRenewed(_)
-            | CredentialEvent::TokenKept(_)
-            | CredentialEvent::TokenRevoked(_)
-            | CredentialEvent::SessionEnded(_)
-            | CredentialEvent::SessionsEnded(_),
-        )
-        | Area::Ceiling(CeilingEvent::Set(_) | CeilingEvent::Removed(_))
-        | Area::Installation(_)
-        | Area::Catalog(_)
-        | Area::Object(_)
-        | Area::Operations(_)
-        | Area::History(_)
-        | Area::Escalation(_)
-        | Area::Feature(_) => false,
+    match meaning_of(event) {
+        Meaning::Changes(_, change) => {
+            !matches!(change, AccountChange::Return | AccountChange::NewToken | AccountChange::RemovedFactor)
+        }
+        Meaning::Ends(End::Role(_) | End::Group | End::Membership(..)) => true,
+        Meaning::Ends(End::Grant(grant)) => is_global(policy, grant),
+        Meaning::Redefines(Definition::Role(change)) => change.removed.iter().any(Pattern::is_wildcard),
+        Meaning::Ends(End::Ceiling(_) | End::Escalation | End::Object(_))
+        | Meaning::Redefines(Definition::Catalog(_))
+        | Meaning::Starts(_)
+        | Meaning::Places(_)
+        | Meaning::Nothing => false,
     }
 }
 

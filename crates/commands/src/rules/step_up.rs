@@ -4,13 +4,13 @@
 use crate::{
     Command, Context, Guard, Refusal,
     delegation::items,
+    meaning::{AccountChange, End, Meaning, Start, meaning_of},
     proof_demand::{ProofDemand, needs_proof, own_factors_refusal},
     rules::privilege::{opened_accounts, subjects_given_privileges},
 };
 use charter_events::{
-    AgentEvent, Area, CeilingEvent, CeilingSet, Content, Effect, Eligibility, EscalationEvent, EscalationId,
-    Event, FactorEvent, FeatureEvent, GrantEvent, GroupEvent, ModuleEvent, Pattern, RoleEvent, Scope,
-    Subject, Timestamp, UserEvent,
+    AgentEvent, Area, CeilingSet, Content, Effect, Eligibility, EscalationEvent, EscalationId, Event,
+    FactorEvent, FeatureEvent, ModuleEvent, Pattern, Scope, Subject, Timestamp,
 };
 use charter_policy::{Caller, GrantView, Policy, UserStatus, privileged_keys_in};
 use std::collections::BTreeSet;
@@ -189,19 +189,13 @@ fn passes_privilege_on(policy: &Policy, command: &Command, events: &[Event], ctx
 /// Whether an event takes a membership or a grant from a user who is inactive after the command. So an offboarding
 /// needs no proof for the leaver's denies and ceilings. Reactivating a privileged account does need a proof.
 fn frees_only_inactive_user(policy: &Policy, event: &Event, events: &[Event]) -> bool {
-    let freed = match event {
-        Event::GroupMemberRemoved(e) => Some(Subject::User(e.user)),
-        Event::GrantRevoked(e) => policy.grant(e.grant).map(|grant| grant.subject),
-        Event::GrantEnded(e) => policy.grant(e.grant).map(|grant| grant.subject),
+    let freed = match meaning_of(event) {
+        Meaning::Ends(End::Membership(_, user)) => Some(Subject::User(user)),
+        Meaning::Ends(End::Grant(grant)) => policy.grant(grant).map(|grant| grant.subject),
         _ => None,
     };
     let Some(Subject::User(user)) = freed else { return false };
-    let stops_user = |event: &Event| match event {
-        Event::UserSuspended(e) => e.user == user,
-        Event::UserDeletionScheduled(e) => e.user == user,
-        Event::UserErased(e) => e.user == user,
-        _ => false,
-    };
+    let stops_user = |event: &Event| matches!(meaning_of(event), Meaning::Changes(changed, change) if changed == user && change.stops_account());
     let is_stopped = |status| matches!(status, UserStatus::Suspended | UserStatus::AwaitingDeletion);
     policy.user(user).is_some_and(|user| is_stopped(user.status)) || events.iter().any(stops_user)
 }
@@ -209,56 +203,28 @@ fn frees_only_inactive_user(policy: &Policy, event: &Event, events: &[Event]) ->
 /// Whether an event makes a privileged permission usable, for example by lifting a suspension, a deny or a ceiling.
 #[deny(clippy::wildcard_enum_match_arm)]
 fn puts_privilege_in_force(policy: &Policy, event: &Event, now: Timestamp) -> bool {
-    let is_privileged = |user| policy.is_privileged(user, now);
     let denies_privilege = |grant: GrantView<'_>| {
         grant.effect == Effect::Deny && !grant.has_ended(now) && !policy.privileged_keys_of(&grant).is_empty()
     };
-    match event.area() {
-        Area::User(UserEvent::Reactivated(e)) => is_privileged(e.user),
-        Area::User(UserEvent::DeletionCancelled(e)) => is_privileged(e.user),
-        Area::Grant(GrantEvent::Revoked(e)) => policy.grant(e.grant).is_some_and(denies_privilege),
-        Area::Grant(GrantEvent::Ended(e)) => policy.grant(e.grant).is_some_and(denies_privilege),
-        Area::Group(GroupEvent::MemberRemoved(e)) => {
-            policy.grants_at_for(Scope::Global, Subject::Group(e.group)).any(denies_privilege)
-                || policy.ceilings_binding(e.group).any(caps_privilege)
+    match meaning_of(event) {
+        Meaning::Changes(user, AccountChange::Return) => policy.is_privileged(user, now),
+        Meaning::Ends(End::Grant(grant)) => policy.grant(grant).is_some_and(denies_privilege),
+        Meaning::Ends(End::Membership(group, _)) => {
+            policy.grants_at_for(Scope::Global, Subject::Group(group)).any(denies_privilege)
+                || policy.ceilings_binding(group).any(caps_privilege)
         }
-        Area::Group(GroupEvent::MemberAdded(e)) => policy.ceilings_excepting(e.group).any(caps_privilege),
-        Area::Ceiling(CeilingEvent::Set(e)) => policy.ceiling(e.ceiling).is_some_and(caps_privilege),
-        Area::Ceiling(CeilingEvent::Removed(e)) => policy.ceiling(e.ceiling).is_some_and(caps_privilege),
-        Area::Grant(GrantEvent::Issued(e)) => {
+        Meaning::Starts(Start::Membership(e)) => policy.ceilings_excepting(e.group).any(caps_privilege),
+        Meaning::Starts(Start::Ceiling(e)) => policy.ceiling(e.ceiling).is_some_and(caps_privilege),
+        Meaning::Ends(End::Ceiling(ceiling)) => policy.ceiling(ceiling).is_some_and(caps_privilege),
+        Meaning::Starts(Start::Grant(e)) => {
             e.scope == Scope::Global && has_privileged_wildcard(policy, &e.content)
         }
-        Area::Role(
-            RoleEvent::Created(_)
-            | RoleEvent::Renamed(_)
-            | RoleEvent::PermissionsChanged(_)
-            | RoleEvent::Deleted(_),
-        )
-        | Area::Group(
-            GroupEvent::Created(_)
-            | GroupEvent::Renamed(_)
-            | GroupEvent::SlugChanged(_)
-            | GroupEvent::ExternalIdChanged(_)
-            | GroupEvent::Deleted(_)
-            | GroupEvent::BuiltInCreated(_),
-        )
-        | Area::Grant(GrantEvent::Expired(_) | GrantEvent::KeysRemoved(_))
-        | Area::User(
-            UserEvent::Invited(_)
-            | UserEvent::Registered(_)
-            | UserEvent::ProfileChanged(_)
-            | UserEvent::Suspended(_)
-            | UserEvent::DeletionScheduled(_)
-            | UserEvent::Erased(_),
-        )
-        | Area::Installation(_)
-        | Area::Catalog(_)
-        | Area::Object(_)
-        | Area::Credential(_)
-        | Area::Operations(_)
-        | Area::History(_)
-        | Area::Escalation(_)
-        | Area::Feature(_) => false,
+        Meaning::Starts(Start::Eligibility(_))
+        | Meaning::Ends(End::Escalation | End::Role(_) | End::Group | End::Object(_))
+        | Meaning::Changes(..)
+        | Meaning::Redefines(_)
+        | Meaning::Places(_)
+        | Meaning::Nothing => false,
     }
 }
 

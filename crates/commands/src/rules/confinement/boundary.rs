@@ -5,11 +5,14 @@
 //! a permanent administrator; `in_use`; `reserved_name`.
 
 use super::folders;
-use crate::{Code, Command, Context, Guard, Refusal, delegation::require_administrator};
+use crate::{
+    Code, Command, Context, Guard, Refusal,
+    delegation::require_administrator,
+    meaning::{AccountChange, Meaning, Start, meaning_of},
+};
 use charter_events::{
-    Area, CeilingEvent, Content, CredentialEvent, Eligibility, EscalationEvent, Event, FeatureEvent,
-    GrantEvent, GrantIssued, GroupEvent, GroupMemberAdded, ModuleEvent, ProfileField, RoleEvent, Scope, Slug,
-    Subject, UserEvent, UserId, UserKind, UserProfileChanged,
+    Area, Content, Eligibility, Event, FeatureEvent, GrantIssued, GroupEvent, GroupMemberAdded, ModuleEvent,
+    ProfileField, RoleEvent, Scope, Slug, Subject, UserId, UserKind, UserProfileChanged,
 };
 use charter_policy::{Integration, Policy, RequiredDuration};
 
@@ -29,85 +32,22 @@ pub(super) fn require_respected(policy: &Policy, events: &[Event], ctx: &Context
 /// Refuses an event that uses a user, group or role of an integration outside that integration.
 #[deny(clippy::wildcard_enum_match_arm)]
 fn require_resources_inside(policy: &Policy, event: &Event, events: &[Event]) -> Result<(), Refusal> {
-    match event.area() {
-        Area::Grant(GrantEvent::Issued(e)) => require_grant_inside(policy, e, events),
-        Area::Group(GroupEvent::MemberAdded(e)) => require_group_fits(policy, e),
-        Area::User(UserEvent::ProfileChanged(e)) if opens_account(e) => require_no_own_user(policy, e.user),
-        Area::Credential(CredentialEvent::PasswordChanged(e)) if e.has_password => {
-            require_no_own_user(policy, e.user)
+    match meaning_of(event) {
+        Meaning::Starts(Start::Grant(e)) => require_grant_inside(policy, e, events),
+        Meaning::Starts(Start::Membership(e)) => require_group_fits(policy, e),
+        Meaning::Starts(Start::Eligibility(eligibility)) => require_no_part_in(policy, eligibility),
+        Meaning::Changes(user, AccountChange::Profile(e)) if opens_account(e) => {
+            require_no_own_user(policy, user)
         }
-        Area::Credential(CredentialEvent::TokenIssued(e)) => require_no_own_user(policy, e.user),
-        Area::Escalation(event) => require_no_part_in_escalation(policy, event),
-        Area::Role(
-            RoleEvent::Created(_)
-            | RoleEvent::Renamed(_)
-            | RoleEvent::PermissionsChanged(_)
-            | RoleEvent::Deleted(_),
-        )
-        | Area::Group(
-            GroupEvent::Created(_)
-            | GroupEvent::Renamed(_)
-            | GroupEvent::SlugChanged(_)
-            | GroupEvent::ExternalIdChanged(_)
-            | GroupEvent::MemberRemoved(_)
-            | GroupEvent::Deleted(_)
-            | GroupEvent::BuiltInCreated(_),
-        )
-        | Area::Grant(
-            GrantEvent::Revoked(_)
-            | GrantEvent::Ended(_)
-            | GrantEvent::Expired(_)
-            | GrantEvent::KeysRemoved(_),
-        )
-        | Area::User(
-            UserEvent::Invited(_)
-            | UserEvent::Registered(_)
-            | UserEvent::ProfileChanged(_)
-            | UserEvent::Suspended(_)
-            | UserEvent::Reactivated(_)
-            | UserEvent::DeletionScheduled(_)
-            | UserEvent::DeletionCancelled(_)
-            | UserEvent::Erased(_),
-        )
-        | Area::Credential(
-            CredentialEvent::PasswordChanged(_)
-            | CredentialEvent::TokenRenewed(_)
-            | CredentialEvent::TokenKept(_)
-            | CredentialEvent::TokenRevoked(_)
-            | CredentialEvent::SessionEnded(_)
-            | CredentialEvent::SessionsEnded(_),
-        )
-        | Area::Ceiling(CeilingEvent::Set(_) | CeilingEvent::Removed(_))
-        | Area::Installation(_)
-        | Area::Catalog(_)
-        | Area::Object(_)
-        | Area::Operations(_)
-        | Area::History(_)
-        | Area::Feature(_) => Ok(()),
-    }
-}
-
-#[deny(clippy::wildcard_enum_match_arm)]
-fn require_no_part_in_escalation(policy: &Policy, event: EscalationEvent<'_>) -> Result<(), Refusal> {
-    match event {
-        EscalationEvent::EligibilityGiven(e) => require_no_part_in(policy, &e.eligibility),
-        EscalationEvent::Requested(_)
-        | EscalationEvent::Clamped(_)
-        | EscalationEvent::Denied(_)
-        | EscalationEvent::Approved(_)
-        | EscalationEvent::Activated(_)
-        | EscalationEvent::AlarmRaised(_)
-        | EscalationEvent::Extended(_)
-        | EscalationEvent::Revoked(_)
-        | EscalationEvent::Cancelled(_)
-        | EscalationEvent::Expired(_)
-        | EscalationEvent::Reviewed(_)
-        | EscalationEvent::EligibilityWithdrawn(_)
-        | EscalationEvent::Notified(_)
-        | EscalationEvent::DirectReported(_)
-        | EscalationEvent::DirectEnded(_)
-        | EscalationEvent::EndConfirmed(_)
-        | EscalationEvent::ClusterLinked(_) => Ok(()),
+        Meaning::Changes(user, AccountChange::NewPassword | AccountChange::NewToken) => {
+            require_no_own_user(policy, user)
+        }
+        Meaning::Starts(Start::Ceiling(_))
+        | Meaning::Changes(..)
+        | Meaning::Ends(_)
+        | Meaning::Redefines(_)
+        | Meaning::Places(_)
+        | Meaning::Nothing => Ok(()),
     }
 }
 
@@ -214,37 +154,15 @@ fn require_name_free(policy: &Policy, event: &Event, ctx: &Context<'_>) -> Resul
 /// guards that compare permissions would let every help desk pass.
 #[deny(clippy::wildcard_enum_match_arm)]
 fn require_may_change_service(policy: &Policy, event: &Event, ctx: &Context<'_>) -> Result<(), Refusal> {
-    let (user, ends_service) = match event.area() {
-        Area::User(UserEvent::ProfileChanged(e)) => (e.user, e.kind != UserKind::Service),
-        Area::User(UserEvent::DeletionScheduled(e)) => (e.user, true),
-        Area::User(UserEvent::Suspended(e)) => (e.user, false),
-        Area::User(UserEvent::Reactivated(e)) => (e.user, false),
-        Area::Credential(CredentialEvent::TokenIssued(e)) => (e.user, false),
-        Area::User(
-            UserEvent::Invited(_)
-            | UserEvent::Registered(_)
-            | UserEvent::DeletionCancelled(_)
-            | UserEvent::Erased(_),
-        )
-        | Area::Credential(
-            CredentialEvent::PasswordChanged(_)
-            | CredentialEvent::TokenRenewed(_)
-            | CredentialEvent::TokenKept(_)
-            | CredentialEvent::TokenRevoked(_)
-            | CredentialEvent::SessionEnded(_)
-            | CredentialEvent::SessionsEnded(_),
-        )
-        | Area::Installation(_)
-        | Area::Catalog(_)
-        | Area::Role(_)
-        | Area::Group(_)
-        | Area::Grant(_)
-        | Area::Object(_)
-        | Area::Operations(_)
-        | Area::History(_)
-        | Area::Ceiling(_)
-        | Area::Escalation(_)
-        | Area::Feature(_) => return Ok(()),
+    let Meaning::Changes(user, change) = meaning_of(event) else { return Ok(()) };
+    let ends_service = match change {
+        AccountChange::Profile(e) => e.kind != UserKind::Service,
+        AccountChange::ScheduledDeletion => true,
+        AccountChange::Suspension | AccountChange::Return | AccountChange::NewToken => false,
+        AccountChange::Erasure
+        | AccountChange::NewPassword
+        | AccountChange::RemovedPassword
+        | AccountChange::RemovedFactor => return Ok(()),
     };
     let Some(integration) = policy.integration_of_service(user) else { return Ok(()) };
     let name = &integration.name;

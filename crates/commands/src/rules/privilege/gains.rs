@@ -4,11 +4,12 @@ use crate::{
     Code, Context, Guard, Refusal,
     authorize::has_global,
     delegation::{items, uses_of_role},
+    meaning::{Definition, Meaning, Start, meaning_of},
     staging::policy_after,
 };
 use charter_events::{
-    Area, Content, CorePermission, Effect, EscalationEvent, Event, GrantEvent, GrantId, GroupEvent, Pattern,
-    RoleEvent, RoleId, Scope, Subject, Timestamp, UserId, suggested_command,
+    Content, CorePermission, Effect, Event, GrantId, Pattern, RoleId, Scope, Subject, Timestamp, UserId,
+    suggested_command,
 };
 use charter_policy::{Caller, Policy, Privilege, potential_grants, privileged_keys_in};
 use std::collections::BTreeSet;
@@ -94,89 +95,38 @@ pub(crate) fn subjects_given_privileges(
 ) -> BTreeSet<Subject> {
     let mut subjects = BTreeSet::new();
     for event in events {
-        match event.area() {
-            Area::Grant(GrantEvent::Issued(e)) if e.scope == Scope::Global && e.effect == Effect::Allow => {
+        match meaning_of(event) {
+            Meaning::Starts(Start::Grant(e)) if e.scope == Scope::Global && e.effect == Effect::Allow => {
                 let is_privileged = match &e.content {
                     Content::Role(role) => is_privileged_role(before, *role),
                     Content::Keys(keys) => has_privileged_key(&items(keys)),
                 };
                 subjects.extend((is_privileged && !begins_escalation(events, e.grant)).then_some(e.subject));
             }
-            Area::Group(GroupEvent::MemberAdded(e))
-                if !before.privileges_of(Subject::Group(e.group), now).is_empty() =>
-            {
-                subjects.insert(Subject::User(e.user));
+            Meaning::Starts(Start::Membership(e)) => {
+                let is_privileged = !before.privileges_of(Subject::Group(e.group), now).is_empty();
+                subjects.extend(is_privileged.then_some(Subject::User(e.user)));
             }
-            Area::Role(RoleEvent::PermissionsChanged(e)) if has_privileged_key(&e.added) => {
+            Meaning::Starts(Start::Eligibility(eligibility)) => {
+                let grants = potential_grants(eligibility);
+                let privileged = grants.filter(|grant| !before.privileged_keys_of(grant).is_empty());
+                subjects.extend(privileged.map(|grant| grant.subject));
+            }
+            Meaning::Redefines(Definition::Role(e)) if has_privileged_key(&e.added) => {
                 let grants = uses_of_role(before, e.role);
                 let platform_wide =
                     grants.filter(|grant| grant.scope == Scope::Global && !grant.has_ended(now));
                 subjects.extend(platform_wide.map(|grant| grant.subject));
             }
-            Area::Escalation(event) => subjects.extend(subjects_made_eligible(before, event)),
-            Area::Role(
-                RoleEvent::Created(_)
-                | RoleEvent::Renamed(_)
-                | RoleEvent::PermissionsChanged(_)
-                | RoleEvent::Deleted(_),
-            )
-            | Area::Group(
-                GroupEvent::Created(_)
-                | GroupEvent::Renamed(_)
-                | GroupEvent::SlugChanged(_)
-                | GroupEvent::ExternalIdChanged(_)
-                | GroupEvent::MemberAdded(_)
-                | GroupEvent::MemberRemoved(_)
-                | GroupEvent::Deleted(_)
-                | GroupEvent::BuiltInCreated(_),
-            )
-            | Area::Grant(
-                GrantEvent::Issued(_)
-                | GrantEvent::Revoked(_)
-                | GrantEvent::Ended(_)
-                | GrantEvent::Expired(_)
-                | GrantEvent::KeysRemoved(_),
-            )
-            | Area::Installation(_)
-            | Area::Catalog(_)
-            | Area::Object(_)
-            | Area::User(_)
-            | Area::Credential(_)
-            | Area::Operations(_)
-            | Area::History(_)
-            | Area::Ceiling(_)
-            | Area::Feature(_) => {}
+            Meaning::Starts(Start::Grant(_) | Start::Ceiling(_))
+            | Meaning::Redefines(_)
+            | Meaning::Ends(_)
+            | Meaning::Places(_)
+            | Meaning::Changes(..)
+            | Meaning::Nothing => {}
         }
     }
     subjects
-}
-
-#[deny(clippy::wildcard_enum_match_arm)]
-fn subjects_made_eligible(before: &Policy, event: EscalationEvent<'_>) -> Vec<Subject> {
-    match event {
-        EscalationEvent::EligibilityGiven(e) => {
-            let grants = potential_grants(&e.eligibility);
-            let privileged = grants.filter(|grant| !before.privileged_keys_of(grant).is_empty());
-            privileged.map(|grant| grant.subject).collect()
-        }
-        EscalationEvent::Requested(_)
-        | EscalationEvent::Clamped(_)
-        | EscalationEvent::Denied(_)
-        | EscalationEvent::Approved(_)
-        | EscalationEvent::Activated(_)
-        | EscalationEvent::AlarmRaised(_)
-        | EscalationEvent::Extended(_)
-        | EscalationEvent::Revoked(_)
-        | EscalationEvent::Cancelled(_)
-        | EscalationEvent::Expired(_)
-        | EscalationEvent::Reviewed(_)
-        | EscalationEvent::EligibilityWithdrawn(_)
-        | EscalationEvent::Notified(_)
-        | EscalationEvent::DirectReported(_)
-        | EscalationEvent::DirectEnded(_)
-        | EscalationEvent::EndConfirmed(_)
-        | EscalationEvent::ClusterLinked(_) => Vec::new(),
-    }
 }
 
 fn begins_escalation(events: &[Event], grant: GrantId) -> bool {

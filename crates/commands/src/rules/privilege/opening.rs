@@ -1,10 +1,10 @@
 //! Which accounts a command opens to its caller, and who may open a privileged account.
 
-use crate::{Code, Command, Context, Guard, Refusal};
-use charter_events::{
-    Area, CorePermission, CredentialEvent, Event, FactorEvent, FeatureEvent, KeeperEvent, ProfileField,
-    Timestamp, UserEvent, UserId, UserKind, UserProfileChanged,
+use crate::{
+    Code, Command, Context, Guard, Refusal,
+    meaning::{AccountChange, Meaning, meaning_of},
 };
+use charter_events::{CorePermission, Event, ProfileField, Timestamp, UserId, UserKind, UserProfileChanged};
 use charter_policy::{Caller, Policy, UserStatus};
 
 /// The control plane is trusted, because access to the host is access to everything. A trusted user's limited token is
@@ -61,50 +61,18 @@ pub(crate) fn opened_accounts(
 
 #[deny(clippy::wildcard_enum_match_arm)]
 pub(super) fn account_opened_by(policy: &Policy, event: &Event) -> Option<UserId> {
-    match event.area() {
-        Area::Credential(CredentialEvent::PasswordChanged(e)) if e.has_password => Some(e.user),
-        Area::Credential(CredentialEvent::TokenIssued(e)) => Some(e.user),
-        Area::User(UserEvent::ProfileChanged(e)) if sets_way_in(policy, e) => Some(e.user),
-        Area::User(
-            UserEvent::Invited(_)
-            | UserEvent::Registered(_)
-            | UserEvent::ProfileChanged(_)
-            | UserEvent::Suspended(_)
-            | UserEvent::Reactivated(_)
-            | UserEvent::DeletionScheduled(_)
-            | UserEvent::DeletionCancelled(_)
-            | UserEvent::Erased(_),
-        )
-        | Area::Credential(
-            CredentialEvent::PasswordChanged(_)
-            | CredentialEvent::TokenRenewed(_)
-            | CredentialEvent::TokenKept(_)
-            | CredentialEvent::TokenRevoked(_)
-            | CredentialEvent::SessionEnded(_)
-            | CredentialEvent::SessionsEnded(_),
-        )
-        | Area::Installation(_)
-        | Area::Catalog(_)
-        | Area::Role(_)
-        | Area::Group(_)
-        | Area::Grant(_)
-        | Area::Object(_)
-        | Area::Operations(_)
-        | Area::History(_)
-        | Area::Ceiling(_)
-        | Area::Escalation(_)
-        | Area::Feature(
-            FeatureEvent::Factor(FactorEvent::Added(_) | FactorEvent::Removed(_))
-            | FeatureEvent::Module(_)
-            | FeatureEvent::Agent(_)
-            | FeatureEvent::App(_)
-            | FeatureEvent::Integration(_)
-            | FeatureEvent::AccessRequest(_)
-            | FeatureEvent::AccessReview(_)
-            | FeatureEvent::Home(_)
-            | FeatureEvent::Keeper(KeeperEvent::Replaced(_)),
-        ) => None,
-    }
+    let Meaning::Changes(user, change) = meaning_of(event) else { return None };
+    let is_way_in = match change {
+        AccountChange::NewPassword | AccountChange::NewToken => true,
+        AccountChange::Profile(e) => sets_way_in(policy, e),
+        AccountChange::RemovedPassword
+        | AccountChange::RemovedFactor
+        | AccountChange::Suspension
+        | AccountChange::ScheduledDeletion
+        | AccountChange::Erasure
+        | AccountChange::Return => false,
+    };
+    is_way_in.then_some(user)
 }
 
 fn sets_way_in(policy: &Policy, change: &UserProfileChanged) -> bool {
