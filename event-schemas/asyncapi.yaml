@@ -132,6 +132,18 @@ channels:
     messages:
       v1:
         $ref: '#/components/messages/access_review.ceilings_listed.v1'
+  access_review.checked:
+    address: charter.{log}.access_review.checked
+    title: access_review.checked
+    description: "The close of a review checked who still has the access of its ended and revoked items, and which roles have grown. A long list takes several events."
+    servers:
+      - $ref: '#/servers/nats'
+    parameters:
+      log:
+        $ref: '#/components/parameters/log'
+    messages:
+      v1:
+        $ref: '#/components/messages/access_review.checked.v1'
   access_review.closed:
     address: charter.{log}.access_review.closed
     title: access_review.closed
@@ -171,7 +183,7 @@ channels:
   access_review.settled:
     address: charter.{log}.access_review.settled
     title: access_review.settled
-    description: "What became of items without an answer when a review ended. The same command has the revocations. Once every item has an outcome, a further such event says that the access behind the ended and revoked items was checked. Its `unanswered` are the items whose subject still has some of that access. Their `cause` is `still_has`, followed by spaces and the sources: `grant:<id>`, `eligibility:<id>` or `group:<id>`. Without a source, it is not known whether the access remains. For a group, `members:<count>` says how many members keep access. A kept item whose role has gained permissions is listed with the cause `role_grew`. The check takes one event for every 200 items. One more event, which is empty, says that it covered the members of groups, and used the roles as they were at the start. Releases up to 0.4.0 did neither."
+    description: "What became of items without an answer when a review ended. The same command has the revocations."
     servers:
       - $ref: '#/servers/nats'
     parameters:
@@ -516,10 +528,34 @@ channels:
     messages:
       v1:
         $ref: '#/components/messages/ceiling.set.v1'
+  credential.link_made:
+    address: charter.{log}.credential.link_made
+    title: credential.link_made
+    description: "A link was made with which a user can reset their password, or accept their invitation anew."
+    servers:
+      - $ref: '#/servers/nats'
+    parameters:
+      log:
+        $ref: '#/components/parameters/log'
+    messages:
+      v1:
+        $ref: '#/components/messages/credential.link_made.v1'
+  credential.link_used:
+    address: charter.{log}.credential.link_used
+    title: credential.link_used
+    description: "The last reset link of a user was used. A later event of the same command changes the password."
+    servers:
+      - $ref: '#/servers/nats'
+    parameters:
+      log:
+        $ref: '#/components/parameters/log'
+    messages:
+      v1:
+        $ref: '#/components/messages/credential.link_used.v1'
   credential.password_changed:
     address: charter.{log}.credential.password_changed
     title: credential.password_changed
-    description: "A user's password was set, changed or removed. If the actor is the user, and another user caused their last `credential.sessions_ended`, the password may have been set with a link from that other user."
+    description: "A user's password was set, changed or removed."
     servers:
       - $ref: '#/servers/nats'
     parameters:
@@ -543,7 +579,7 @@ channels:
   credential.sessions_ended:
     address: charter.{log}.credential.sessions_ended
     title: credential.sessions_ended
-    description: "All sessions of a user that began before this event were ended, and all links that were sent to them before it. The event can mean more. For an active or invited person, its actor may have made a new link. For an account that was already inactive, its actor has suspended the account too, unless the event directly follows a change of the account's status, password, identity or factors. Two such events in a row, in one command, mean that the user was offboarded."
+    description: "All sessions of a user that began before this event were ended, and all links that were sent to them before it."
     servers:
       - $ref: '#/servers/nats'
     parameters:
@@ -600,6 +636,30 @@ channels:
     messages:
       v1:
         $ref: '#/components/messages/credential.token_revoked.v1'
+  customer.created:
+    address: charter.{log}.customer.created
+    title: customer.created
+    description: "A home became a customer. Earlier events have created its group of members, and the ceiling that shuts out everyone else."
+    servers:
+      - $ref: '#/servers/nats'
+    parameters:
+      log:
+        $ref: '#/components/parameters/log'
+    messages:
+      v1:
+        $ref: '#/components/messages/customer.created.v1'
+  customer.ended:
+    address: charter.{log}.customer.ended
+    title: customer.ended
+    description: "A home is no longer a customer, because it is being deleted, or has lost that ceiling or its group's name."
+    servers:
+      - $ref: '#/servers/nats'
+    parameters:
+      log:
+        $ref: '#/components/parameters/log'
+    messages:
+      v1:
+        $ref: '#/components/messages/customer.ended.v1'
   escalation.activated:
     address: charter.{log}.escalation.activated
     title: escalation.activated
@@ -903,7 +963,7 @@ channels:
   group.built_in_created:
     address: charter.{log}.group.built_in_created
     title: group.built_in_created
-    description: "A built-in group is used for the first time, by a later event of the same command. Its members are all active people of the installation, or all active users of one integration: now and later, without an event for any."
+    description: "A built-in group is used for the first time, by a later event of the same command. Its `kind` says who its members are, now and later. No event adds or removes a member."
     servers:
       - $ref: '#/servers/nats'
     parameters:
@@ -912,6 +972,8 @@ channels:
     messages:
       v1:
         $ref: '#/components/messages/group.built_in_created.v1'
+      v2:
+        $ref: '#/components/messages/group.built_in_created.v2'
   group.created:
     address: charter.{log}.group.created
     title: group.created
@@ -924,6 +986,8 @@ channels:
     messages:
       v1:
         $ref: '#/components/messages/group.created.v1'
+      v2:
+        $ref: '#/components/messages/group.created.v2'
   group.deleted:
     address: charter.{log}.group.deleted
     title: group.deleted
@@ -996,10 +1060,22 @@ channels:
     messages:
       v1:
         $ref: '#/components/messages/group.slug_changed.v1'
+  history.grant_restored:
+    address: charter.{log}.history.grant_restored
+    title: history.grant_restored
+    description: "An undo has issued a grant in place of a grant that the undone command had ended."
+    servers:
+      - $ref: '#/servers/nats'
+    parameters:
+      log:
+        $ref: '#/components/parameters/log'
+    messages:
+      v1:
+        $ref: '#/components/messages/history.grant_restored.v1'
   history.set_applied:
     address: charter.{log}.history.set_applied
     title: history.set_applied
-    description: "The other events of this command apply a set of access control lists. The set manages the grants that they issue."
+    description: "The later events of this command apply a set of access control lists. The set manages the grants that they issue."
     servers:
       - $ref: '#/servers/nats'
     parameters:
@@ -1011,7 +1087,7 @@ channels:
   history.undone:
     address: charter.{log}.history.undone
     title: history.undone
-    description: "The other events of this command reverse an earlier command. An undo has this event only if the operator has allowed that. The reason of every undo begins with `undoes` and the first offset of the reversed command, such as `undoes 12`."
+    description: "The later events of this command reverse an earlier command."
     servers:
       - $ref: '#/servers/nats'
     parameters:
@@ -1056,6 +1132,18 @@ channels:
     messages:
       v1:
         $ref: '#/components/messages/installation.created.v1'
+  installation.format_changed:
+    address: charter.{log}.installation.format_changed
+    title: installation.format_changed
+    description: "From this event on, each fact has an event or a member of its own. Earlier events are in the format of old logs."
+    servers:
+      - $ref: '#/servers/nats'
+    parameters:
+      log:
+        $ref: '#/components/parameters/log'
+    messages:
+      v1:
+        $ref: '#/components/messages/installation.format_changed.v1'
   integration.access_withheld:
     address: charter.{log}.integration.access_withheld
     title: integration.access_withheld
@@ -1212,6 +1300,18 @@ channels:
     messages:
       v1:
         $ref: '#/components/messages/integration.sync_started.v1'
+  keeper.distrusted:
+    address: charter.{log}.keeper.distrusted
+    title: keeper.distrusted
+    description: "A keeper opened an account with a limited token, or without a fresh proof. They are not trusted for it."
+    servers:
+      - $ref: '#/servers/nats'
+    parameters:
+      log:
+        $ref: '#/components/parameters/log'
+    messages:
+      v1:
+        $ref: '#/components/messages/keeper.distrusted.v1'
   keeper.replaced:
     address: charter.{log}.keeper.replaced
     title: keeper.replaced
@@ -1431,7 +1531,7 @@ channels:
   operations.backup_restored:
     address: charter.{log}.operations.backup_restored
     title: operations.backup_restored
-    description: "A backup was restored into an empty store, with the later events that a hash has proved. If its command's `via` is `import`, the restore lost nothing. Otherwise events before it may be lost."
+    description: "A backup was restored into an empty store, with the later events that a hash has proved."
     servers:
       - $ref: '#/servers/nats'
     parameters:
@@ -1440,6 +1540,8 @@ channels:
     messages:
       v1:
         $ref: '#/components/messages/operations.backup_restored.v1'
+      v2:
+        $ref: '#/components/messages/operations.backup_restored.v2'
   operations.backup_taken:
     address: charter.{log}.operations.backup_taken
     title: operations.backup_taken
@@ -1584,6 +1686,18 @@ channels:
     messages:
       v1:
         $ref: '#/components/messages/user.erased.v1'
+  user.handed_over:
+    address: charter.{log}.user.handed_over
+    title: user.handed_over
+    description: "An account was taken from all its keepers. Later events of the same command end its credentials, and set its address and identity again."
+    servers:
+      - $ref: '#/servers/nats'
+    parameters:
+      log:
+        $ref: '#/components/parameters/log'
+    messages:
+      v1:
+        $ref: '#/components/messages/user.handed_over.v1'
   user.invited:
     address: charter.{log}.user.invited
     title: user.invited
@@ -1596,10 +1710,22 @@ channels:
     messages:
       v1:
         $ref: '#/components/messages/user.invited.v1'
+  user.offboarded:
+    address: charter.{log}.user.offboarded
+    title: user.offboarded
+    description: "A user was offboarded, and counts as having left until they are active again. Other events of the same command end their account and their access."
+    servers:
+      - $ref: '#/servers/nats'
+    parameters:
+      log:
+        $ref: '#/components/parameters/log'
+    messages:
+      v1:
+        $ref: '#/components/messages/user.offboarded.v1'
   user.profile_changed:
     address: charter.{log}.user.profile_changed
     title: user.profile_changed
-    description: "A user's names, address or kind changed. If `changed` is empty and the kind stays, the actor has just opened the account with a limited token or without a fresh proof. If another user sets `email` and `identity` together while the account has no password, token or factor, the account was handed over."
+    description: "A user's names, address or kind changed."
     servers:
       - $ref: '#/servers/nats'
     parameters:
@@ -1644,6 +1770,18 @@ channels:
     messages:
       v1:
         $ref: '#/components/messages/user.suspended.v1'
+  user.suspended_again:
+    address: charter.{log}.user.suspended_again
+    title: user.suspended_again
+    description: "The actor suspended an account that was already inactive, so a directory can no longer reactivate it."
+    servers:
+      - $ref: '#/servers/nats'
+    parameters:
+      log:
+        $ref: '#/components/parameters/log'
+    messages:
+      v1:
+        $ref: '#/components/messages/user.suspended_again.v1'
 operations:
   access_request.declined:
     action: send
@@ -1701,6 +1839,14 @@ operations:
       $ref: '#/channels/access_review.ceilings_listed'
     messages:
       - $ref: '#/channels/access_review.ceilings_listed/messages/v1'
+  access_review.checked:
+    action: send
+    summary: Charter publishes each `access_review.checked`.
+    description: In the order of the log, each once, when it is durable.
+    channel:
+      $ref: '#/channels/access_review.checked'
+    messages:
+      - $ref: '#/channels/access_review.checked/messages/v1'
   access_review.closed:
     action: send
     summary: Charter publishes each `access_review.closed`.
@@ -1957,6 +2103,22 @@ operations:
       $ref: '#/channels/ceiling.set'
     messages:
       - $ref: '#/channels/ceiling.set/messages/v1'
+  credential.link_made:
+    action: send
+    summary: Charter publishes each `credential.link_made`.
+    description: In the order of the log, each once, when it is durable.
+    channel:
+      $ref: '#/channels/credential.link_made'
+    messages:
+      - $ref: '#/channels/credential.link_made/messages/v1'
+  credential.link_used:
+    action: send
+    summary: Charter publishes each `credential.link_used`.
+    description: In the order of the log, each once, when it is durable.
+    channel:
+      $ref: '#/channels/credential.link_used'
+    messages:
+      - $ref: '#/channels/credential.link_used/messages/v1'
   credential.password_changed:
     action: send
     summary: Charter publishes each `credential.password_changed`.
@@ -2013,6 +2175,22 @@ operations:
       $ref: '#/channels/credential.token_revoked'
     messages:
       - $ref: '#/channels/credential.token_revoked/messages/v1'
+  customer.created:
+    action: send
+    summary: Charter publishes each `customer.created`.
+    description: In the order of the log, each once, when it is durable.
+    channel:
+      $ref: '#/channels/customer.created'
+    messages:
+      - $ref: '#/channels/customer.created/messages/v1'
+  customer.ended:
+    action: send
+    summary: Charter publishes each `customer.ended`.
+    description: In the order of the log, each once, when it is durable.
+    channel:
+      $ref: '#/channels/customer.ended'
+    messages:
+      - $ref: '#/channels/customer.ended/messages/v1'
   escalation.activated:
     action: send
     summary: Charter publishes each `escalation.activated`.
@@ -2221,6 +2399,7 @@ operations:
       $ref: '#/channels/group.built_in_created'
     messages:
       - $ref: '#/channels/group.built_in_created/messages/v1'
+      - $ref: '#/channels/group.built_in_created/messages/v2'
   group.created:
     action: send
     summary: Charter publishes each `group.created`.
@@ -2229,6 +2408,7 @@ operations:
       $ref: '#/channels/group.created'
     messages:
       - $ref: '#/channels/group.created/messages/v1'
+      - $ref: '#/channels/group.created/messages/v2'
   group.deleted:
     action: send
     summary: Charter publishes each `group.deleted`.
@@ -2277,6 +2457,14 @@ operations:
       $ref: '#/channels/group.slug_changed'
     messages:
       - $ref: '#/channels/group.slug_changed/messages/v1'
+  history.grant_restored:
+    action: send
+    summary: Charter publishes each `history.grant_restored`.
+    description: In the order of the log, each once, when it is durable.
+    channel:
+      $ref: '#/channels/history.grant_restored'
+    messages:
+      - $ref: '#/channels/history.grant_restored/messages/v1'
   history.set_applied:
     action: send
     summary: Charter publishes each `history.set_applied`.
@@ -2317,6 +2505,14 @@ operations:
       $ref: '#/channels/installation.created'
     messages:
       - $ref: '#/channels/installation.created/messages/v1'
+  installation.format_changed:
+    action: send
+    summary: Charter publishes each `installation.format_changed`.
+    description: In the order of the log, each once, when it is durable.
+    channel:
+      $ref: '#/channels/installation.format_changed'
+    messages:
+      - $ref: '#/channels/installation.format_changed/messages/v1'
   integration.access_withheld:
     action: send
     summary: Charter publishes each `integration.access_withheld`.
@@ -2421,6 +2617,14 @@ operations:
       $ref: '#/channels/integration.sync_started'
     messages:
       - $ref: '#/channels/integration.sync_started/messages/v1'
+  keeper.distrusted:
+    action: send
+    summary: Charter publishes each `keeper.distrusted`.
+    description: In the order of the log, each once, when it is durable.
+    channel:
+      $ref: '#/channels/keeper.distrusted'
+    messages:
+      - $ref: '#/channels/keeper.distrusted/messages/v1'
   keeper.replaced:
     action: send
     summary: Charter publishes each `keeper.replaced`.
@@ -2573,6 +2777,7 @@ operations:
       $ref: '#/channels/operations.backup_restored'
     messages:
       - $ref: '#/channels/operations.backup_restored/messages/v1'
+      - $ref: '#/channels/operations.backup_restored/messages/v2'
   operations.backup_taken:
     action: send
     summary: Charter publishes each `operations.backup_taken`.
@@ -2669,6 +2874,14 @@ operations:
       $ref: '#/channels/user.erased'
     messages:
       - $ref: '#/channels/user.erased/messages/v1'
+  user.handed_over:
+    action: send
+    summary: Charter publishes each `user.handed_over`.
+    description: In the order of the log, each once, when it is durable.
+    channel:
+      $ref: '#/channels/user.handed_over'
+    messages:
+      - $ref: '#/channels/user.handed_over/messages/v1'
   user.invited:
     action: send
     summary: Charter publishes each `user.invited`.
@@ -2677,6 +2890,14 @@ operations:
       $ref: '#/channels/user.invited'
     messages:
       - $ref: '#/channels/user.invited/messages/v1'
+  user.offboarded:
+    action: send
+    summary: Charter publishes each `user.offboarded`.
+    description: In the order of the log, each once, when it is durable.
+    channel:
+      $ref: '#/channels/user.offboarded'
+    messages:
+      - $ref: '#/channels/user.offboarded/messages/v1'
   user.profile_changed:
     action: send
     summary: Charter publishes each `user.profile_changed`.
@@ -2709,6 +2930,14 @@ operations:
       $ref: '#/channels/user.suspended'
     messages:
       - $ref: '#/channels/user.suspended/messages/v1'
+  user.suspended_again:
+    action: send
+    summary: Charter publishes each `user.suspended_again`.
+    description: In the order of the log, each once, when it is durable.
+    channel:
+      $ref: '#/channels/user.suspended_again'
+    messages:
+      - $ref: '#/channels/user.suspended_again/messages/v1'
 components:
   messages:
     access_request.declined.v1:
@@ -2984,6 +3213,45 @@ components:
             charter-hash: "8b2a84d82e10d83c28a9ddef9d13e5e926eb2bf020eb565caeb3efb56599ab3e"
             charter-prev-hash: "0000000000000000000000000000000000000000000000000000000000000000"
           payload: {"offset":1,"event_id":"01935f3a-7c00-7000-8000-000000000002","command_id":"01935f3a-7c00-7000-8000-000000000003","command_index":0,"command_size":1,"type":"access_review.ceilings_listed","schema":1,"recorded_at":"2026-03-01T12:00:00Z","actor":{"kind":"user","id":"01935f3a-7c00-7000-8000-000000000004"},"via":"api","request_id":"req-1","reason":"an example","payload":{"review":"019b0000-0000-7000-8000-0000000000f7","step":4,"ceilings":[{"ceiling":"019b0000-0000-7000-8000-0000000000f9","slug":"never-stop","scope":{"kind":"object","id":"019b0000-0000-7000-8000-0000000000b1"},"permissions":["minecraft.server.stop"],"binds":["019b0000-0000-7000-8000-0000000000c1"],"excepts":["019b0000-0000-7000-8000-0000000000c2"],"integration":"019b0000-0000-7000-8000-0000000000a1"}]},"prev_hash":"0000000000000000000000000000000000000000000000000000000000000000","hash":"8b2a84d82e10d83c28a9ddef9d13e5e926eb2bf020eb565caeb3efb56599ab3e"}
+    access_review.checked.v1:
+      name: access_review.checked.v1
+      title: access_review.checked, version 1
+      summary: "The close of a review checked who still has the access of its ended and revoked items, and which roles have grown. A long list takes several events."
+      contentType: application/json
+      headers:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/headers'
+          - properties:
+              ce-type:
+                const: charter.access_review.checked.v1
+      payload:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/envelope'
+          - properties:
+              type:
+                const: access_review.checked
+              schema:
+                const: 1
+              payload:
+                $ref: './access_review.checked.v1.json'
+      examples:
+        - name: example
+          summary: The first event of a log, by a user.
+          headers:
+            Nats-Expected-Last-Sequence: "0"
+            Nats-Msg-Id: "01935f3a-7c00-7000-8000-000000000001:1"
+            ce-datacontenttype: "application/json"
+            ce-id: "01935f3a-7c00-7000-8000-000000000002"
+            ce-sequence: "00000000000000000001"
+            ce-source: "urn:charter:01935f3a-7c00-7000-8000-000000000001"
+            ce-specversion: "1.0"
+            ce-time: "2026-03-01T12:00:00Z"
+            ce-type: "charter.access_review.checked.v1"
+            charter-hash: "ce9f9246367fd5464019d93678e95ad2a55b868dd6269c61f188a114d83a9898"
+            charter-prev-hash: "0000000000000000000000000000000000000000000000000000000000000000"
+          payload: {"offset":1,"event_id":"01935f3a-7c00-7000-8000-000000000002","command_id":"01935f3a-7c00-7000-8000-000000000003","command_index":0,"command_size":1,"type":"access_review.checked","schema":1,"recorded_at":"2026-03-01T12:00:00Z","actor":{"kind":"user","id":"01935f3a-7c00-7000-8000-000000000004"},"via":"api","request_id":"req-1","reason":"an example","payload":{"review":"019b0000-0000-7000-8000-0000000000f7","step":7,"still_has":[{"item":2,"sources":[{"grant":"01935f3a-7c00-7000-8040-a11ce0000040"}],"members":3}],"role_grew":[1]},"prev_hash":"0000000000000000000000000000000000000000000000000000000000000000","hash":"ce9f9246367fd5464019d93678e95ad2a55b868dd6269c61f188a114d83a9898"}
     access_review.closed.v1:
       name: access_review.closed.v1
       title: access_review.closed, version 1
@@ -3020,9 +3288,9 @@ components:
             ce-specversion: "1.0"
             ce-time: "2026-03-01T12:00:00Z"
             ce-type: "charter.access_review.closed.v1"
-            charter-hash: "79f5dd52e2f2df47679af27fe1f319a488a0a6397bb76ebdfd05a8e0f3b388a2"
+            charter-hash: "7fa0db7f0f241e56c46a450038b1bf8ef7eb0cd824f7514bee4f384b868f4790"
             charter-prev-hash: "0000000000000000000000000000000000000000000000000000000000000000"
-          payload: {"offset":1,"event_id":"01935f3a-7c00-7000-8000-000000000002","command_id":"01935f3a-7c00-7000-8000-000000000003","command_index":0,"command_size":1,"type":"access_review.closed","schema":1,"recorded_at":"2026-03-01T12:00:00Z","actor":{"kind":"user","id":"01935f3a-7c00-7000-8000-000000000004"},"via":"api","request_id":"req-1","reason":"an example","payload":{"review":"019b0000-0000-7000-8000-0000000000f7","step":7,"by":null},"prev_hash":"0000000000000000000000000000000000000000000000000000000000000000","hash":"79f5dd52e2f2df47679af27fe1f319a488a0a6397bb76ebdfd05a8e0f3b388a2"}
+          payload: {"offset":1,"event_id":"01935f3a-7c00-7000-8000-000000000002","command_id":"01935f3a-7c00-7000-8000-000000000003","command_index":0,"command_size":1,"type":"access_review.closed","schema":1,"recorded_at":"2026-03-01T12:00:00Z","actor":{"kind":"user","id":"01935f3a-7c00-7000-8000-000000000004"},"via":"api","request_id":"req-1","reason":"an example","payload":{"review":"019b0000-0000-7000-8000-0000000000f7","step":8,"by":null},"prev_hash":"0000000000000000000000000000000000000000000000000000000000000000","hash":"7fa0db7f0f241e56c46a450038b1bf8ef7eb0cd824f7514bee4f384b868f4790"}
     access_review.items_listed.v1:
       name: access_review.items_listed.v1
       title: access_review.items_listed, version 1
@@ -3104,7 +3372,7 @@ components:
     access_review.settled.v1:
       name: access_review.settled.v1
       title: access_review.settled, version 1
-      summary: "What became of items without an answer when a review ended. The same command has the revocations. Once every item has an outcome, a further such event says that the access behind the ended and revoked items was checked. Its `unanswered` are the items whose subject still has some of that access. Their `cause` is `still_has`, followed by spaces and the sources: `grant:<id>`, `eligibility:<id>` or `group:<id>`. Without a source, it is not known whether the access remains. For a group, `members:<count>` says how many members keep access. A kept item whose role has gained permissions is listed with the cause `role_grew`. The check takes one event for every 200 items. One more event, which is empty, says that it covered the members of groups, and used the roles as they were at the start. Releases up to 0.4.0 did neither."
+      summary: "What became of items without an answer when a review ended. The same command has the revocations."
       contentType: application/json
       headers:
         type: object
@@ -4232,10 +4500,88 @@ components:
             charter-hash: "3410f9fda610895eda34c189281fa18c0f6602e10fd8ce53db59d556b9484b21"
             charter-prev-hash: "0000000000000000000000000000000000000000000000000000000000000000"
           payload: {"offset":1,"event_id":"01935f3a-7c00-7000-8000-000000000002","command_id":"01935f3a-7c00-7000-8000-000000000003","command_index":0,"command_size":1,"type":"ceiling.set","schema":1,"recorded_at":"2026-03-01T12:00:00Z","actor":{"kind":"user","id":"01935f3a-7c00-7000-8000-000000000004"},"via":"api","request_id":"req-1","reason":"an example","payload":{"ceiling":"019b0000-0000-7000-8000-0000000000f9","slug":"never-stop","scope":{"kind":"object","id":"019b0000-0000-7000-8000-0000000000b1"},"permissions":["minecraft.server.stop"],"binds":["019b0000-0000-7000-8000-0000000000c1"],"excepts":["019b0000-0000-7000-8000-0000000000c2"],"integration":"019b0000-0000-7000-8000-0000000000a1"},"prev_hash":"0000000000000000000000000000000000000000000000000000000000000000","hash":"3410f9fda610895eda34c189281fa18c0f6602e10fd8ce53db59d556b9484b21"}
+    credential.link_made.v1:
+      name: credential.link_made.v1
+      title: credential.link_made, version 1
+      summary: "A link was made with which a user can reset their password, or accept their invitation anew."
+      contentType: application/json
+      headers:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/headers'
+          - properties:
+              ce-type:
+                const: charter.credential.link_made.v1
+      payload:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/envelope'
+          - properties:
+              type:
+                const: credential.link_made
+              schema:
+                const: 1
+              payload:
+                $ref: './credential.link_made.v1.json'
+      examples:
+        - name: example
+          summary: The first event of a log, by a user.
+          headers:
+            Nats-Expected-Last-Sequence: "0"
+            Nats-Msg-Id: "01935f3a-7c00-7000-8000-000000000001:1"
+            ce-datacontenttype: "application/json"
+            ce-id: "01935f3a-7c00-7000-8000-000000000002"
+            ce-sequence: "00000000000000000001"
+            ce-source: "urn:charter:01935f3a-7c00-7000-8000-000000000001"
+            ce-specversion: "1.0"
+            ce-time: "2026-03-01T12:00:00Z"
+            ce-type: "charter.credential.link_made.v1"
+            charter-hash: "7a1e4c745ee5b38feb7e08e0981aae39605910d1edfc8b14967942c0bc389653"
+            charter-prev-hash: "0000000000000000000000000000000000000000000000000000000000000000"
+          payload: {"offset":1,"event_id":"01935f3a-7c00-7000-8000-000000000002","command_id":"01935f3a-7c00-7000-8000-000000000003","command_index":0,"command_size":1,"type":"credential.link_made","schema":1,"recorded_at":"2026-03-01T12:00:00Z","actor":{"kind":"user","id":"01935f3a-7c00-7000-8000-000000000004"},"via":"api","request_id":"req-1","reason":"an example","payload":{"user":"01935f3a-7c00-7000-8002-a11ce0000002","shown":true},"prev_hash":"0000000000000000000000000000000000000000000000000000000000000000","hash":"7a1e4c745ee5b38feb7e08e0981aae39605910d1edfc8b14967942c0bc389653"}
+    credential.link_used.v1:
+      name: credential.link_used.v1
+      title: credential.link_used, version 1
+      summary: "The last reset link of a user was used. A later event of the same command changes the password."
+      contentType: application/json
+      headers:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/headers'
+          - properties:
+              ce-type:
+                const: charter.credential.link_used.v1
+      payload:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/envelope'
+          - properties:
+              type:
+                const: credential.link_used
+              schema:
+                const: 1
+              payload:
+                $ref: './credential.link_used.v1.json'
+      examples:
+        - name: example
+          summary: The first event of a log, by a user.
+          headers:
+            Nats-Expected-Last-Sequence: "0"
+            Nats-Msg-Id: "01935f3a-7c00-7000-8000-000000000001:1"
+            ce-datacontenttype: "application/json"
+            ce-id: "01935f3a-7c00-7000-8000-000000000002"
+            ce-sequence: "00000000000000000001"
+            ce-source: "urn:charter:01935f3a-7c00-7000-8000-000000000001"
+            ce-specversion: "1.0"
+            ce-time: "2026-03-01T12:00:00Z"
+            ce-type: "charter.credential.link_used.v1"
+            charter-hash: "f3b484d52d0b6beae9570d61427cf46410bd551f12c20d6ec76c258d44572ac2"
+            charter-prev-hash: "0000000000000000000000000000000000000000000000000000000000000000"
+          payload: {"offset":1,"event_id":"01935f3a-7c00-7000-8000-000000000002","command_id":"01935f3a-7c00-7000-8000-000000000003","command_index":0,"command_size":1,"type":"credential.link_used","schema":1,"recorded_at":"2026-03-01T12:00:00Z","actor":{"kind":"user","id":"01935f3a-7c00-7000-8000-000000000004"},"via":"api","request_id":"req-1","reason":"an example","payload":{"user":"01935f3a-7c00-7000-8002-a11ce0000002","shown":true},"prev_hash":"0000000000000000000000000000000000000000000000000000000000000000","hash":"f3b484d52d0b6beae9570d61427cf46410bd551f12c20d6ec76c258d44572ac2"}
     credential.password_changed.v1:
       name: credential.password_changed.v1
       title: credential.password_changed, version 1
-      summary: "A user's password was set, changed or removed. If the actor is the user, and another user caused their last `credential.sessions_ended`, the password may have been set with a link from that other user."
+      summary: "A user's password was set, changed or removed."
       contentType: application/json
       headers:
         type: object
@@ -4313,7 +4659,7 @@ components:
     credential.sessions_ended.v1:
       name: credential.sessions_ended.v1
       title: credential.sessions_ended, version 1
-      summary: "All sessions of a user that began before this event were ended, and all links that were sent to them before it. The event can mean more. For an active or invited person, its actor may have made a new link. For an account that was already inactive, its actor has suspended the account too, unless the event directly follows a change of the account's status, password, identity or factors. Two such events in a row, in one command, mean that the user was offboarded."
+      summary: "All sessions of a user that began before this event were ended, and all links that were sent to them before it."
       contentType: application/json
       headers:
         type: object
@@ -4505,6 +4851,84 @@ components:
             charter-hash: "895dd701a6c38f7f8f742b5d2afd72d011d4327e29e619409d460b773f5b1c0d"
             charter-prev-hash: "0000000000000000000000000000000000000000000000000000000000000000"
           payload: {"offset":1,"event_id":"01935f3a-7c00-7000-8000-000000000002","command_id":"01935f3a-7c00-7000-8000-000000000003","command_index":0,"command_size":1,"type":"credential.token_revoked","schema":1,"recorded_at":"2026-03-01T12:00:00Z","actor":{"kind":"user","id":"01935f3a-7c00-7000-8000-000000000004"},"via":"api","request_id":"req-1","reason":"an example","payload":{"token":"01935f3a-7c00-7000-8050-a11ce0000050"},"prev_hash":"0000000000000000000000000000000000000000000000000000000000000000","hash":"895dd701a6c38f7f8f742b5d2afd72d011d4327e29e619409d460b773f5b1c0d"}
+    customer.created.v1:
+      name: customer.created.v1
+      title: customer.created, version 1
+      summary: "A home became a customer. Earlier events have created its group of members, and the ceiling that shuts out everyone else."
+      contentType: application/json
+      headers:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/headers'
+          - properties:
+              ce-type:
+                const: charter.customer.created.v1
+      payload:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/envelope'
+          - properties:
+              type:
+                const: customer.created
+              schema:
+                const: 1
+              payload:
+                $ref: './customer.created.v1.json'
+      examples:
+        - name: example
+          summary: The first event of a log, by a user.
+          headers:
+            Nats-Expected-Last-Sequence: "0"
+            Nats-Msg-Id: "01935f3a-7c00-7000-8000-000000000001:1"
+            ce-datacontenttype: "application/json"
+            ce-id: "01935f3a-7c00-7000-8000-000000000002"
+            ce-sequence: "00000000000000000001"
+            ce-source: "urn:charter:01935f3a-7c00-7000-8000-000000000001"
+            ce-specversion: "1.0"
+            ce-time: "2026-03-01T12:00:00Z"
+            ce-type: "charter.customer.created.v1"
+            charter-hash: "8243c0cd382720e6e10f7b2581db4549d5e4da7ae5cac23039024b9017745410"
+            charter-prev-hash: "0000000000000000000000000000000000000000000000000000000000000000"
+          payload: {"offset":1,"event_id":"01935f3a-7c00-7000-8000-000000000002","command_id":"01935f3a-7c00-7000-8000-000000000003","command_index":0,"command_size":1,"type":"customer.created","schema":1,"recorded_at":"2026-03-01T12:00:00Z","actor":{"kind":"user","id":"01935f3a-7c00-7000-8000-000000000004"},"via":"api","request_id":"req-1","reason":"an example","payload":{"home":"019b0000-0000-7000-8000-0000000000f9","members":"01935f3a-7c00-7000-8020-a11ce0000020","integration":"0195a3c0-7e10-7000-8000-00000000d0c5"},"prev_hash":"0000000000000000000000000000000000000000000000000000000000000000","hash":"8243c0cd382720e6e10f7b2581db4549d5e4da7ae5cac23039024b9017745410"}
+    customer.ended.v1:
+      name: customer.ended.v1
+      title: customer.ended, version 1
+      summary: "A home is no longer a customer, because it is being deleted, or has lost that ceiling or its group's name."
+      contentType: application/json
+      headers:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/headers'
+          - properties:
+              ce-type:
+                const: charter.customer.ended.v1
+      payload:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/envelope'
+          - properties:
+              type:
+                const: customer.ended
+              schema:
+                const: 1
+              payload:
+                $ref: './customer.ended.v1.json'
+      examples:
+        - name: example
+          summary: The first event of a log, by a user.
+          headers:
+            Nats-Expected-Last-Sequence: "0"
+            Nats-Msg-Id: "01935f3a-7c00-7000-8000-000000000001:1"
+            ce-datacontenttype: "application/json"
+            ce-id: "01935f3a-7c00-7000-8000-000000000002"
+            ce-sequence: "00000000000000000001"
+            ce-source: "urn:charter:01935f3a-7c00-7000-8000-000000000001"
+            ce-specversion: "1.0"
+            ce-time: "2026-03-01T12:00:00Z"
+            ce-type: "charter.customer.ended.v1"
+            charter-hash: "0318006466932acd7607ce484204dea8949199370955d8bb5eac9c786a477d28"
+            charter-prev-hash: "0000000000000000000000000000000000000000000000000000000000000000"
+          payload: {"offset":1,"event_id":"01935f3a-7c00-7000-8000-000000000002","command_id":"01935f3a-7c00-7000-8000-000000000003","command_index":0,"command_size":1,"type":"customer.ended","schema":1,"recorded_at":"2026-03-01T12:00:00Z","actor":{"kind":"user","id":"01935f3a-7c00-7000-8000-000000000004"},"via":"api","request_id":"req-1","reason":"an example","payload":{"home":"019b0000-0000-7000-8000-0000000000f9"},"prev_hash":"0000000000000000000000000000000000000000000000000000000000000000","hash":"0318006466932acd7607ce484204dea8949199370955d8bb5eac9c786a477d28"}
     escalation.activated.v1:
       name: escalation.activated.v1
       title: escalation.activated, version 1
@@ -5483,7 +5907,7 @@ components:
     group.built_in_created.v1:
       name: group.built_in_created.v1
       title: group.built_in_created, version 1
-      summary: "A built-in group is used for the first time, by a later event of the same command. Its members are all active people of the installation, or all active users of one integration: now and later, without an event for any."
+      summary: "A built-in group is used for the first time. Its id says whether its members are all active people of the installation, or all active users of one integration."
       contentType: application/json
       headers:
         type: object
@@ -5519,10 +5943,49 @@ components:
             charter-hash: "10f430734cee7261776223ffa4ca0b9449bea838a5b7f81e26e86e80ab3441a7"
             charter-prev-hash: "0000000000000000000000000000000000000000000000000000000000000000"
           payload: {"offset":1,"event_id":"01935f3a-7c00-7000-8000-000000000002","command_id":"01935f3a-7c00-7000-8000-000000000003","command_index":0,"command_size":1,"type":"group.built_in_created","schema":1,"recorded_at":"2026-03-01T12:00:00Z","actor":{"kind":"user","id":"01935f3a-7c00-7000-8000-000000000004"},"via":"api","request_id":"req-1","reason":"an example","payload":{"group":"00000000-0000-8000-8000-000000000001","name":"All people"},"prev_hash":"0000000000000000000000000000000000000000000000000000000000000000","hash":"10f430734cee7261776223ffa4ca0b9449bea838a5b7f81e26e86e80ab3441a7"}
+    group.built_in_created.v2:
+      name: group.built_in_created.v2
+      title: group.built_in_created, version 2
+      summary: "A built-in group is used for the first time, by a later event of the same command. Its `kind` says who its members are, now and later. No event adds or removes a member."
+      contentType: application/json
+      headers:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/headers'
+          - properties:
+              ce-type:
+                const: charter.group.built_in_created.v2
+      payload:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/envelope'
+          - properties:
+              type:
+                const: group.built_in_created
+              schema:
+                const: 2
+              payload:
+                $ref: './group.built_in_created.v2.json'
+      examples:
+        - name: example
+          summary: The first event of a log, by a user.
+          headers:
+            Nats-Expected-Last-Sequence: "0"
+            Nats-Msg-Id: "01935f3a-7c00-7000-8000-000000000001:1"
+            ce-datacontenttype: "application/json"
+            ce-id: "01935f3a-7c00-7000-8000-000000000002"
+            ce-sequence: "00000000000000000001"
+            ce-source: "urn:charter:01935f3a-7c00-7000-8000-000000000001"
+            ce-specversion: "1.0"
+            ce-time: "2026-03-01T12:00:00Z"
+            ce-type: "charter.group.built_in_created.v2"
+            charter-hash: "3ef77ace4c019012f6c1f654ab1242606473061879023dcfb49bfdfd3afb554e"
+            charter-prev-hash: "0000000000000000000000000000000000000000000000000000000000000000"
+          payload: {"offset":1,"event_id":"01935f3a-7c00-7000-8000-000000000002","command_id":"01935f3a-7c00-7000-8000-000000000003","command_index":0,"command_size":1,"type":"group.built_in_created","schema":2,"recorded_at":"2026-03-01T12:00:00Z","actor":{"kind":"user","id":"01935f3a-7c00-7000-8000-000000000004"},"via":"api","request_id":"req-1","reason":"an example","payload":{"group":"0195a3c0-7e10-8000-8000-00000000d0c5","name":"All users of docs","kind":"integration_users","integration":"0195a3c0-7e10-7000-8000-00000000d0c5"},"prev_hash":"0000000000000000000000000000000000000000000000000000000000000000","hash":"3ef77ace4c019012f6c1f654ab1242606473061879023dcfb49bfdfd3afb554e"}
     group.created.v1:
       name: group.created.v1
       title: group.created, version 1
-      summary: "A group was created."
+      summary: "A group was created. A slug that begins with `<id of a folder>.home.` belongs to that home."
       contentType: application/json
       headers:
         type: object
@@ -5558,6 +6021,45 @@ components:
             charter-hash: "e809fa01e4127cafca2e2f20e6cd29bd70a63be00658a38fed56d860ab22103a"
             charter-prev-hash: "0000000000000000000000000000000000000000000000000000000000000000"
           payload: {"offset":1,"event_id":"01935f3a-7c00-7000-8000-000000000002","command_id":"01935f3a-7c00-7000-8000-000000000003","command_index":0,"command_size":1,"type":"group.created","schema":1,"recorded_at":"2026-03-01T12:00:00Z","actor":{"kind":"user","id":"01935f3a-7c00-7000-8000-000000000004"},"via":"api","request_id":"req-1","reason":"an example","payload":{"group":"01935f3a-7c00-7000-8020-a11ce0000020","slug":"builders","name":"The builders"},"prev_hash":"0000000000000000000000000000000000000000000000000000000000000000","hash":"e809fa01e4127cafca2e2f20e6cd29bd70a63be00658a38fed56d860ab22103a"}
+    group.created.v2:
+      name: group.created.v2
+      title: group.created, version 2
+      summary: "A group was created."
+      contentType: application/json
+      headers:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/headers'
+          - properties:
+              ce-type:
+                const: charter.group.created.v2
+      payload:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/envelope'
+          - properties:
+              type:
+                const: group.created
+              schema:
+                const: 2
+              payload:
+                $ref: './group.created.v2.json'
+      examples:
+        - name: example
+          summary: The first event of a log, by a user.
+          headers:
+            Nats-Expected-Last-Sequence: "0"
+            Nats-Msg-Id: "01935f3a-7c00-7000-8000-000000000001:1"
+            ce-datacontenttype: "application/json"
+            ce-id: "01935f3a-7c00-7000-8000-000000000002"
+            ce-sequence: "00000000000000000001"
+            ce-source: "urn:charter:01935f3a-7c00-7000-8000-000000000001"
+            ce-specversion: "1.0"
+            ce-time: "2026-03-01T12:00:00Z"
+            ce-type: "charter.group.created.v2"
+            charter-hash: "6b59d0214c2d53091e49cf4eee6ee3d5efbb899a1b8a7d67f1eceeafd2142c02"
+            charter-prev-hash: "0000000000000000000000000000000000000000000000000000000000000000"
+          payload: {"offset":1,"event_id":"01935f3a-7c00-7000-8000-000000000002","command_id":"01935f3a-7c00-7000-8000-000000000003","command_index":0,"command_size":1,"type":"group.created","schema":2,"recorded_at":"2026-03-01T12:00:00Z","actor":{"kind":"user","id":"01935f3a-7c00-7000-8000-000000000004"},"via":"api","request_id":"req-1","reason":"an example","payload":{"group":"01935f3a-7c00-7000-8020-a11ce0000020","slug":"019b0000-0000-7000-8000-0000000000f9.home.builders","name":"The builders","home":"019b0000-0000-7000-8000-0000000000f9","integration":"0195a3c0-7e10-7000-8000-00000000d0c5"},"prev_hash":"0000000000000000000000000000000000000000000000000000000000000000","hash":"6b59d0214c2d53091e49cf4eee6ee3d5efbb899a1b8a7d67f1eceeafd2142c02"}
     group.deleted.v1:
       name: group.deleted.v1
       title: group.deleted, version 1
@@ -5792,10 +6294,49 @@ components:
             charter-hash: "40281548611cdfc344e1592346bd629de15010213aa323f3a80bd85b00acae6b"
             charter-prev-hash: "0000000000000000000000000000000000000000000000000000000000000000"
           payload: {"offset":1,"event_id":"01935f3a-7c00-7000-8000-000000000002","command_id":"01935f3a-7c00-7000-8000-000000000003","command_index":0,"command_size":1,"type":"group.slug_changed","schema":1,"recorded_at":"2026-03-01T12:00:00Z","actor":{"kind":"user","id":"01935f3a-7c00-7000-8000-000000000004"},"via":"api","request_id":"req-1","reason":"an example","payload":{"group":"01935f3a-7c00-7000-8020-a11ce0000020","slug":"builders-north"},"prev_hash":"0000000000000000000000000000000000000000000000000000000000000000","hash":"40281548611cdfc344e1592346bd629de15010213aa323f3a80bd85b00acae6b"}
+    history.grant_restored.v1:
+      name: history.grant_restored.v1
+      title: history.grant_restored, version 1
+      summary: "An undo has issued a grant in place of a grant that the undone command had ended."
+      contentType: application/json
+      headers:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/headers'
+          - properties:
+              ce-type:
+                const: charter.history.grant_restored.v1
+      payload:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/envelope'
+          - properties:
+              type:
+                const: history.grant_restored
+              schema:
+                const: 1
+              payload:
+                $ref: './history.grant_restored.v1.json'
+      examples:
+        - name: example
+          summary: The first event of a log, by a user.
+          headers:
+            Nats-Expected-Last-Sequence: "0"
+            Nats-Msg-Id: "01935f3a-7c00-7000-8000-000000000001:1"
+            ce-datacontenttype: "application/json"
+            ce-id: "01935f3a-7c00-7000-8000-000000000002"
+            ce-sequence: "00000000000000000001"
+            ce-source: "urn:charter:01935f3a-7c00-7000-8000-000000000001"
+            ce-specversion: "1.0"
+            ce-time: "2026-03-01T12:00:00Z"
+            ce-type: "charter.history.grant_restored.v1"
+            charter-hash: "fda21d6e2e3d3a3c97252d7fe14f64f05db9122a7c79c999a1e4c18a580e9528"
+            charter-prev-hash: "0000000000000000000000000000000000000000000000000000000000000000"
+          payload: {"offset":1,"event_id":"01935f3a-7c00-7000-8000-000000000002","command_id":"01935f3a-7c00-7000-8000-000000000003","command_index":0,"command_size":1,"type":"history.grant_restored","schema":1,"recorded_at":"2026-03-01T12:00:00Z","actor":{"kind":"user","id":"01935f3a-7c00-7000-8000-000000000004"},"via":"api","request_id":"req-1","reason":"an example","payload":{"grant":"01935f3a-7c00-7000-8040-a11ce00000f1","restores":"01935f3a-7c00-7000-8040-a11ce0000040"},"prev_hash":"0000000000000000000000000000000000000000000000000000000000000000","hash":"fda21d6e2e3d3a3c97252d7fe14f64f05db9122a7c79c999a1e4c18a580e9528"}
     history.set_applied.v1:
       name: history.set_applied.v1
       title: history.set_applied, version 1
-      summary: "The other events of this command apply a set of access control lists. The set manages the grants that they issue."
+      summary: "The later events of this command apply a set of access control lists. The set manages the grants that they issue."
       contentType: application/json
       headers:
         type: object
@@ -5834,7 +6375,7 @@ components:
     history.undone.v1:
       name: history.undone.v1
       title: history.undone, version 1
-      summary: "The other events of this command reverse an earlier command. An undo has this event only if the operator has allowed that. The reason of every undo begins with `undoes` and the first offset of the reversed command, such as `undoes 12`."
+      summary: "The later events of this command reverse an earlier command."
       contentType: application/json
       headers:
         type: object
@@ -5987,6 +6528,45 @@ components:
             charter-hash: "8f1e0a02db56d15c7d400a7b627803442236610924d858ef61362b7c4a6675e7"
             charter-prev-hash: "0000000000000000000000000000000000000000000000000000000000000000"
           payload: {"offset":1,"event_id":"01935f3a-7c00-7000-8000-000000000002","command_id":"01935f3a-7c00-7000-8000-000000000003","command_index":0,"command_size":1,"type":"installation.created","schema":1,"recorded_at":"2026-03-01T12:00:00Z","actor":{"kind":"user","id":"01935f3a-7c00-7000-8000-000000000004"},"via":"api","request_id":"req-1","reason":"an example","payload":{"name":"Example Games"},"prev_hash":"0000000000000000000000000000000000000000000000000000000000000000","hash":"8f1e0a02db56d15c7d400a7b627803442236610924d858ef61362b7c4a6675e7"}
+    installation.format_changed.v1:
+      name: installation.format_changed.v1
+      title: installation.format_changed, version 1
+      summary: "From this event on, each fact has an event or a member of its own. Earlier events are in the format of old logs."
+      contentType: application/json
+      headers:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/headers'
+          - properties:
+              ce-type:
+                const: charter.installation.format_changed.v1
+      payload:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/envelope'
+          - properties:
+              type:
+                const: installation.format_changed
+              schema:
+                const: 1
+              payload:
+                $ref: './installation.format_changed.v1.json'
+      examples:
+        - name: example
+          summary: The first event of a log, by a user.
+          headers:
+            Nats-Expected-Last-Sequence: "0"
+            Nats-Msg-Id: "01935f3a-7c00-7000-8000-000000000001:1"
+            ce-datacontenttype: "application/json"
+            ce-id: "01935f3a-7c00-7000-8000-000000000002"
+            ce-sequence: "00000000000000000001"
+            ce-source: "urn:charter:01935f3a-7c00-7000-8000-000000000001"
+            ce-specversion: "1.0"
+            ce-time: "2026-03-01T12:00:00Z"
+            ce-type: "charter.installation.format_changed.v1"
+            charter-hash: "16c35c05d2e2bf090e4bfb68c1ab36589aa69afe3e82db31025e4144c2b51959"
+            charter-prev-hash: "0000000000000000000000000000000000000000000000000000000000000000"
+          payload: {"offset":1,"event_id":"01935f3a-7c00-7000-8000-000000000002","command_id":"01935f3a-7c00-7000-8000-000000000003","command_index":0,"command_size":1,"type":"installation.format_changed","schema":1,"recorded_at":"2026-03-01T12:00:00Z","actor":{"kind":"user","id":"01935f3a-7c00-7000-8000-000000000004"},"via":"api","request_id":"req-1","reason":"an example","payload":{},"prev_hash":"0000000000000000000000000000000000000000000000000000000000000000","hash":"16c35c05d2e2bf090e4bfb68c1ab36589aa69afe3e82db31025e4144c2b51959"}
     integration.access_withheld.v1:
       name: integration.access_withheld.v1
       title: integration.access_withheld, version 1
@@ -6494,6 +7074,45 @@ components:
             charter-hash: "f7dc8071471b91e67ef658a3d7b57095b9b7c330085c6bd48ba52642ebae3a9b"
             charter-prev-hash: "0000000000000000000000000000000000000000000000000000000000000000"
           payload: {"offset":1,"event_id":"01935f3a-7c00-7000-8000-000000000002","command_id":"01935f3a-7c00-7000-8000-000000000003","command_index":0,"command_size":1,"type":"integration.sync_started","schema":1,"recorded_at":"2026-03-01T12:00:00Z","actor":{"kind":"user","id":"01935f3a-7c00-7000-8000-000000000004"},"via":"api","request_id":"req-1","reason":"an example","payload":{"integration":"0195a3c0-7e10-7000-8000-00000000d0c5"},"prev_hash":"0000000000000000000000000000000000000000000000000000000000000000","hash":"f7dc8071471b91e67ef658a3d7b57095b9b7c330085c6bd48ba52642ebae3a9b"}
+    keeper.distrusted.v1:
+      name: keeper.distrusted.v1
+      title: keeper.distrusted, version 1
+      summary: "A keeper opened an account with a limited token, or without a fresh proof. They are not trusted for it."
+      contentType: application/json
+      headers:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/headers'
+          - properties:
+              ce-type:
+                const: charter.keeper.distrusted.v1
+      payload:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/envelope'
+          - properties:
+              type:
+                const: keeper.distrusted
+              schema:
+                const: 1
+              payload:
+                $ref: './keeper.distrusted.v1.json'
+      examples:
+        - name: example
+          summary: The first event of a log, by a user.
+          headers:
+            Nats-Expected-Last-Sequence: "0"
+            Nats-Msg-Id: "01935f3a-7c00-7000-8000-000000000001:1"
+            ce-datacontenttype: "application/json"
+            ce-id: "01935f3a-7c00-7000-8000-000000000002"
+            ce-sequence: "00000000000000000001"
+            ce-source: "urn:charter:01935f3a-7c00-7000-8000-000000000001"
+            ce-specversion: "1.0"
+            ce-time: "2026-03-01T12:00:00Z"
+            ce-type: "charter.keeper.distrusted.v1"
+            charter-hash: "cc70c4e4e546f5736542d88164b2fda2296a5356824b4b17d147f162a6d7830e"
+            charter-prev-hash: "0000000000000000000000000000000000000000000000000000000000000000"
+          payload: {"offset":1,"event_id":"01935f3a-7c00-7000-8000-000000000002","command_id":"01935f3a-7c00-7000-8000-000000000003","command_index":0,"command_size":1,"type":"keeper.distrusted","schema":1,"recorded_at":"2026-03-01T12:00:00Z","actor":{"kind":"user","id":"01935f3a-7c00-7000-8000-000000000004"},"via":"api","request_id":"req-1","reason":"an example","payload":{"user":"019b0000-0000-7000-8000-0000000000a1","keeper":"019b0000-0000-7000-8000-0000000000a2"},"prev_hash":"0000000000000000000000000000000000000000000000000000000000000000","hash":"cc70c4e4e546f5736542d88164b2fda2296a5356824b4b17d147f162a6d7830e"}
     keeper.replaced.v1:
       name: keeper.replaced.v1
       title: keeper.replaced, version 1
@@ -7199,7 +7818,7 @@ components:
     operations.backup_restored.v1:
       name: operations.backup_restored.v1
       title: operations.backup_restored, version 1
-      summary: "A backup was restored into an empty store, with the later events that a hash has proved. If its command's `via` is `import`, the restore lost nothing. Otherwise events before it may be lost."
+      summary: "A backup was restored into an empty store. If its command's `via` is `import`, the restore lost no event."
       contentType: application/json
       headers:
         type: object
@@ -7235,6 +7854,45 @@ components:
             charter-hash: "0a80898697e22dc30aa8836a5cf8d8e2c54c8cb328de206ee06f366a69b56e86"
             charter-prev-hash: "0000000000000000000000000000000000000000000000000000000000000000"
           payload: {"offset":1,"event_id":"01935f3a-7c00-7000-8000-000000000002","command_id":"01935f3a-7c00-7000-8000-000000000003","command_index":0,"command_size":1,"type":"operations.backup_restored","schema":1,"recorded_at":"2026-03-01T12:00:00Z","actor":{"kind":"user","id":"01935f3a-7c00-7000-8000-000000000004"},"via":"api","request_id":"req-1","reason":"an example","payload":{"head":4096,"hash":"1111111111111111111111111111111111111111111111111111111111111111","digest":"2222222222222222222222222222222222222222222222222222222222222222"},"prev_hash":"0000000000000000000000000000000000000000000000000000000000000000","hash":"0a80898697e22dc30aa8836a5cf8d8e2c54c8cb328de206ee06f366a69b56e86"}
+    operations.backup_restored.v2:
+      name: operations.backup_restored.v2
+      title: operations.backup_restored, version 2
+      summary: "A backup was restored into an empty store, with the later events that a hash has proved."
+      contentType: application/json
+      headers:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/headers'
+          - properties:
+              ce-type:
+                const: charter.operations.backup_restored.v2
+      payload:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/envelope'
+          - properties:
+              type:
+                const: operations.backup_restored
+              schema:
+                const: 2
+              payload:
+                $ref: './operations.backup_restored.v2.json'
+      examples:
+        - name: example
+          summary: The first event of a log, by a user.
+          headers:
+            Nats-Expected-Last-Sequence: "0"
+            Nats-Msg-Id: "01935f3a-7c00-7000-8000-000000000001:1"
+            ce-datacontenttype: "application/json"
+            ce-id: "01935f3a-7c00-7000-8000-000000000002"
+            ce-sequence: "00000000000000000001"
+            ce-source: "urn:charter:01935f3a-7c00-7000-8000-000000000001"
+            ce-specversion: "1.0"
+            ce-time: "2026-03-01T12:00:00Z"
+            ce-type: "charter.operations.backup_restored.v2"
+            charter-hash: "9638458d949c0250964489c646c40a09dca3bfe0d49f659e9530e8c061459f9a"
+            charter-prev-hash: "0000000000000000000000000000000000000000000000000000000000000000"
+          payload: {"offset":1,"event_id":"01935f3a-7c00-7000-8000-000000000002","command_id":"01935f3a-7c00-7000-8000-000000000003","command_index":0,"command_size":1,"type":"operations.backup_restored","schema":2,"recorded_at":"2026-03-01T12:00:00Z","actor":{"kind":"user","id":"01935f3a-7c00-7000-8000-000000000004"},"via":"api","request_id":"req-1","reason":"an example","payload":{"head":4096,"hash":"1111111111111111111111111111111111111111111111111111111111111111","digest":"2222222222222222222222222222222222222222222222222222222222222222","complete":false},"prev_hash":"0000000000000000000000000000000000000000000000000000000000000000","hash":"9638458d949c0250964489c646c40a09dca3bfe0d49f659e9530e8c061459f9a"}
     operations.backup_taken.v1:
       name: operations.backup_taken.v1
       title: operations.backup_taken, version 1
@@ -7703,6 +8361,45 @@ components:
             charter-hash: "0e2063db870e8872f8e9478351cfa7d1514c9759073cb471d5a06da3a650859f"
             charter-prev-hash: "0000000000000000000000000000000000000000000000000000000000000000"
           payload: {"offset":1,"event_id":"01935f3a-7c00-7000-8000-000000000002","command_id":"01935f3a-7c00-7000-8000-000000000003","command_index":0,"command_size":1,"type":"user.erased","schema":1,"recorded_at":"2026-03-01T12:00:00Z","actor":{"kind":"user","id":"01935f3a-7c00-7000-8000-000000000004"},"via":"api","request_id":"req-1","reason":"an example","payload":{"user":"01935f3a-7c00-7000-8002-a11ce0000002"},"prev_hash":"0000000000000000000000000000000000000000000000000000000000000000","hash":"0e2063db870e8872f8e9478351cfa7d1514c9759073cb471d5a06da3a650859f"}
+    user.handed_over.v1:
+      name: user.handed_over.v1
+      title: user.handed_over, version 1
+      summary: "An account was taken from all its keepers. Later events of the same command end its credentials, and set its address and identity again."
+      contentType: application/json
+      headers:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/headers'
+          - properties:
+              ce-type:
+                const: charter.user.handed_over.v1
+      payload:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/envelope'
+          - properties:
+              type:
+                const: user.handed_over
+              schema:
+                const: 1
+              payload:
+                $ref: './user.handed_over.v1.json'
+      examples:
+        - name: example
+          summary: The first event of a log, by a user.
+          headers:
+            Nats-Expected-Last-Sequence: "0"
+            Nats-Msg-Id: "01935f3a-7c00-7000-8000-000000000001:1"
+            ce-datacontenttype: "application/json"
+            ce-id: "01935f3a-7c00-7000-8000-000000000002"
+            ce-sequence: "00000000000000000001"
+            ce-source: "urn:charter:01935f3a-7c00-7000-8000-000000000001"
+            ce-specversion: "1.0"
+            ce-time: "2026-03-01T12:00:00Z"
+            ce-type: "charter.user.handed_over.v1"
+            charter-hash: "5a999462f565bcc5029a0cc28b0c48076e1fe64f535fbcbb5e1958d8ac0d6b82"
+            charter-prev-hash: "0000000000000000000000000000000000000000000000000000000000000000"
+          payload: {"offset":1,"event_id":"01935f3a-7c00-7000-8000-000000000002","command_id":"01935f3a-7c00-7000-8000-000000000003","command_index":0,"command_size":1,"type":"user.handed_over","schema":1,"recorded_at":"2026-03-01T12:00:00Z","actor":{"kind":"user","id":"01935f3a-7c00-7000-8000-000000000004"},"via":"api","request_id":"req-1","reason":"an example","payload":{"user":"01935f3a-7c00-7000-8002-a11ce0000002"},"prev_hash":"0000000000000000000000000000000000000000000000000000000000000000","hash":"5a999462f565bcc5029a0cc28b0c48076e1fe64f535fbcbb5e1958d8ac0d6b82"}
     user.invited.v1:
       name: user.invited.v1
       title: user.invited, version 1
@@ -7742,10 +8439,49 @@ components:
             charter-hash: "c53e533142903170f07055ad760903ee22e6bd8e0df29ece7b5d1661cee6439e"
             charter-prev-hash: "0000000000000000000000000000000000000000000000000000000000000000"
           payload: {"offset":1,"event_id":"01935f3a-7c00-7000-8000-000000000002","command_id":"01935f3a-7c00-7000-8000-000000000003","command_index":0,"command_size":1,"type":"user.invited","schema":1,"recorded_at":"2026-03-01T12:00:00Z","actor":{"kind":"user","id":"01935f3a-7c00-7000-8000-000000000004"},"via":"api","request_id":"req-1","reason":"an example","payload":{"user":"01935f3a-7c00-7000-8002-a11ce0000002","kind":"person","profile":{"sealed":"MEZgm2LtnZ1T3gtb5HsHHBVleulrPTUYUg7skmzm9T59qkRrgUCOgw3ll5ySa0Nehb+/sygeHaQvMegpfXRIpTf+mhLHi8FE6l7szj3iGzlvGbRio1mxnDKR0dFh2V6m","username":"81b637d8fcd2c6da6359e6963113a1170de795e4b725b84d1e0b4cfd9ec58ce9"}},"prev_hash":"0000000000000000000000000000000000000000000000000000000000000000","hash":"c53e533142903170f07055ad760903ee22e6bd8e0df29ece7b5d1661cee6439e"}
+    user.offboarded.v1:
+      name: user.offboarded.v1
+      title: user.offboarded, version 1
+      summary: "A user was offboarded, and counts as having left until they are active again. Other events of the same command end their account and their access."
+      contentType: application/json
+      headers:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/headers'
+          - properties:
+              ce-type:
+                const: charter.user.offboarded.v1
+      payload:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/envelope'
+          - properties:
+              type:
+                const: user.offboarded
+              schema:
+                const: 1
+              payload:
+                $ref: './user.offboarded.v1.json'
+      examples:
+        - name: example
+          summary: The first event of a log, by a user.
+          headers:
+            Nats-Expected-Last-Sequence: "0"
+            Nats-Msg-Id: "01935f3a-7c00-7000-8000-000000000001:1"
+            ce-datacontenttype: "application/json"
+            ce-id: "01935f3a-7c00-7000-8000-000000000002"
+            ce-sequence: "00000000000000000001"
+            ce-source: "urn:charter:01935f3a-7c00-7000-8000-000000000001"
+            ce-specversion: "1.0"
+            ce-time: "2026-03-01T12:00:00Z"
+            ce-type: "charter.user.offboarded.v1"
+            charter-hash: "d49c64a31879a3eb952a3fbdac9c3961b753cb95ba5f963127127e249d49f106"
+            charter-prev-hash: "0000000000000000000000000000000000000000000000000000000000000000"
+          payload: {"offset":1,"event_id":"01935f3a-7c00-7000-8000-000000000002","command_id":"01935f3a-7c00-7000-8000-000000000003","command_index":0,"command_size":1,"type":"user.offboarded","schema":1,"recorded_at":"2026-03-01T12:00:00Z","actor":{"kind":"user","id":"01935f3a-7c00-7000-8000-000000000004"},"via":"api","request_id":"req-1","reason":"an example","payload":{"user":"01935f3a-7c00-7000-8002-a11ce0000002"},"prev_hash":"0000000000000000000000000000000000000000000000000000000000000000","hash":"d49c64a31879a3eb952a3fbdac9c3961b753cb95ba5f963127127e249d49f106"}
     user.profile_changed.v1:
       name: user.profile_changed.v1
       title: user.profile_changed, version 1
-      summary: "A user's names, address or kind changed. If `changed` is empty and the kind stays, the actor has just opened the account with a limited token or without a fresh proof. If another user sets `email` and `identity` together while the account has no password, token or factor, the account was handed over."
+      summary: "A user's names, address or kind changed."
       contentType: application/json
       headers:
         type: object
@@ -7898,6 +8634,45 @@ components:
             charter-hash: "2613344b3a4d8ca0f1ab4946b8ce46accb3efb9c041adb27bdc7c9ffb17401a5"
             charter-prev-hash: "0000000000000000000000000000000000000000000000000000000000000000"
           payload: {"offset":1,"event_id":"01935f3a-7c00-7000-8000-000000000002","command_id":"01935f3a-7c00-7000-8000-000000000003","command_index":0,"command_size":1,"type":"user.suspended","schema":1,"recorded_at":"2026-03-01T12:00:00Z","actor":{"kind":"user","id":"01935f3a-7c00-7000-8000-000000000004"},"via":"api","request_id":"req-1","reason":"an example","payload":{"user":"01935f3a-7c00-7000-8002-a11ce0000002"},"prev_hash":"0000000000000000000000000000000000000000000000000000000000000000","hash":"2613344b3a4d8ca0f1ab4946b8ce46accb3efb9c041adb27bdc7c9ffb17401a5"}
+    user.suspended_again.v1:
+      name: user.suspended_again.v1
+      title: user.suspended_again, version 1
+      summary: "The actor suspended an account that was already inactive, so a directory can no longer reactivate it."
+      contentType: application/json
+      headers:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/headers'
+          - properties:
+              ce-type:
+                const: charter.user.suspended_again.v1
+      payload:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/envelope'
+          - properties:
+              type:
+                const: user.suspended_again
+              schema:
+                const: 1
+              payload:
+                $ref: './user.suspended_again.v1.json'
+      examples:
+        - name: example
+          summary: The first event of a log, by a user.
+          headers:
+            Nats-Expected-Last-Sequence: "0"
+            Nats-Msg-Id: "01935f3a-7c00-7000-8000-000000000001:1"
+            ce-datacontenttype: "application/json"
+            ce-id: "01935f3a-7c00-7000-8000-000000000002"
+            ce-sequence: "00000000000000000001"
+            ce-source: "urn:charter:01935f3a-7c00-7000-8000-000000000001"
+            ce-specversion: "1.0"
+            ce-time: "2026-03-01T12:00:00Z"
+            ce-type: "charter.user.suspended_again.v1"
+            charter-hash: "752892497ed5dc099e8f626e9643eca06461c9642d6de2d097941bdcb6c2fe47"
+            charter-prev-hash: "0000000000000000000000000000000000000000000000000000000000000000"
+          payload: {"offset":1,"event_id":"01935f3a-7c00-7000-8000-000000000002","command_id":"01935f3a-7c00-7000-8000-000000000003","command_index":0,"command_size":1,"type":"user.suspended_again","schema":1,"recorded_at":"2026-03-01T12:00:00Z","actor":{"kind":"user","id":"01935f3a-7c00-7000-8000-000000000004"},"via":"api","request_id":"req-1","reason":"an example","payload":{"user":"01935f3a-7c00-7000-8002-a11ce0000002"},"prev_hash":"0000000000000000000000000000000000000000000000000000000000000000","hash":"752892497ed5dc099e8f626e9643eca06461c9642d6de2d097941bdcb6c2fe47"}
   parameters:
     log:
       description: The log's id, a UUID in lower case.

@@ -1,12 +1,12 @@
 //! The input of a decision besides the policy, and its result.
 
 use crate::{
-    Limits, Purpose, RecordedReason,
+    Limits,
     guard::Guard,
     item_result::ItemResult,
     refusal::{Code, Refusal},
 };
-use charter_events::{Event, Offset, Timestamp};
+use charter_events::{Event, ExternalId, Offset, Timestamp};
 use charter_policy::Caller;
 use uuid::Uuid;
 
@@ -36,8 +36,8 @@ pub struct Context<'a> {
     /// The version of the target that the caller last saw (`If-Match`). Only commands on roles, groups and objects
     /// check it.
     pub if_match: Option<Offset>,
-    /// What the command is recorded to be for.
-    pub purpose: Option<Purpose<'a>>,
+    /// The set of access control lists that the command applies.
+    pub applied_set: Option<&'a ExternalId>,
     /// Whether the caller has just proved who they are.
     pub has_fresh_proof: bool,
     /// Whether the caller uses a session, and proved who they are in the last ten minutes.
@@ -58,7 +58,7 @@ impl<'a> Context<'a> {
             ids,
             limits,
             if_match: None,
-            purpose: None,
+            applied_set: None,
             has_fresh_proof: false,
             has_recent_sign_in: false,
             is_subcommand: false,
@@ -88,10 +88,10 @@ impl<'a> Context<'a> {
         self
     }
 
-    /// Names the reason that will be recorded with the command.
+    /// Names the set that the command applies.
     #[must_use]
-    pub fn recorded_reason(mut self, reason: Option<&'a str>) -> Self {
-        self.purpose = reason.and_then(|reason| RecordedReason::parse(reason).purpose);
+    pub fn applied_set(mut self, set: Option<&'a ExternalId>) -> Self {
+        self.applied_set = set;
         self
     }
 
@@ -103,7 +103,7 @@ impl<'a> Context<'a> {
             ids: &mut *self.ids,
             limits: self.limits,
             if_match: None,
-            purpose: None,
+            applied_set: None,
             has_fresh_proof: self.has_fresh_proof,
             has_recent_sign_in: self.has_recent_sign_in,
             is_subcommand: true,

@@ -8,7 +8,7 @@ use crate::{
     allowance::{steps_for, too_costly},
     consequences::{
         access_requests::lapse_dependent_requests, agent_work::end_work_of_revoked_tokens,
-        escalations::end_dependent_escalations,
+        customers::record_customers, escalations::end_dependent_escalations,
     },
     rules::{
         active_caller::require_active_caller,
@@ -82,6 +82,7 @@ fn decide_with_consequences(
     check_own_events(policy, command, &decided.events, ctx)?;
     add_consequences(policy, &mut decided.events, ctx)?;
     mark_unvouched_openings(policy, command, &mut decided.events, ctx);
+    record_customers(policy, command, &mut decided.events, ctx)?;
     Ok(decided)
 }
 
@@ -104,7 +105,7 @@ fn check_own_events(
     ctx.guard(Guard::StaysInHome, || require_homes_respected(policy, events))?;
     ctx.guard(Guard::HoldToDenyInCustomer, || require_no_stronger_user_denied(policy, events, ctx))?;
     require_no_way_past_factors(policy, events, ctx)?;
-    require_trusted_opener(policy, command, events, ctx)?;
+    require_trusted_opener(policy, events, ctx)?;
     require_confirmed_gainers(policy, events, ctx)
 }
 
@@ -154,6 +155,6 @@ fn check_fresh_proof(
     if command.consists_of_subcommands() {
         return Ok(());
     }
-    require_demanded_proof(policy, command, events, ctx)?;
+    require_demanded_proof(policy, events, ctx)?;
     require_presence(policy, command, events, ctx)
 }

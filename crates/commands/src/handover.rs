@@ -18,7 +18,8 @@ use crate::{
     users::{find_existing_user, invalid_state},
 };
 use charter_events::{
-    CorePermission, CredentialSessionsEnded, Event, ProfileField, SealedProfile, UserId, UserKind,
+    CorePermission, CredentialSessionsEnded, Event, ProfileField, SealedProfile, UserHandedOver, UserId,
+    UserKind,
 };
 use charter_policy::{Policy, RequiredDuration, UserStatus, UserView};
 
@@ -46,7 +47,8 @@ impl Decide for HandOver {
         let profile = self.profile.as_ref().or(user.profile).ok_or_else(|| invalid_state(&user))?;
         self.require_way_in(&user, profile)?;
 
-        let mut events = self.replace_ways_in(policy, profile, ctx)?;
+        let mut events = vec![UserHandedOver { user: user.id }.into()];
+        events.extend(self.replace_ways_in(policy, profile, ctx)?);
         events.retain(|event| !matches!(event, Event::CredentialSessionsEnded(_)));
         events.push(CredentialSessionsEnded { user: user.id }.into());
         // End the account's escalations, because a keeper may have requested them and passed their permissions on.
@@ -71,8 +73,7 @@ impl HandOver {
         Ok(())
     }
 
-    /// Ends all credentials, and then sets the address and the identity in one event. [`Policy::is_handover`]
-    /// recognises a handover by this order.
+    /// Ends all credentials, and then sets the address and the identity again, which makes the caller their setter.
     fn replace_ways_in(
         &self,
         policy: &Policy,
@@ -88,7 +89,7 @@ impl HandOver {
         events.extend(ChangePassword { user, has_password: false }.decide(policy, ctx)?.events);
         let changed = vec![ProfileField::Email, ProfileField::Identity];
         let edit = EditUser { user, kind: None, profile: Some(profile.clone()), changed };
-        events.extend(edit.decide_unsplit(policy, ctx)?.events);
+        events.extend(edit.decide(policy, ctx)?.events);
         if self.has_password {
             events.extend(ChangePassword { user, has_password: true }.decide(policy, ctx)?.events);
         }

@@ -54,8 +54,6 @@ pub struct Limits {
     pub access_requests_a_day: usize,
     /// Whether an access request is refused without a reason.
     pub access_requests_need_reason: bool,
-    /// Whether an undo and the apply of a set begin with an event that says so.
-    pub writes_history_events: bool,
     /// The steps for which the operator demands a fresh proof.
     pub proof_demands: BTreeSet<ProofDemand>,
 }
@@ -91,7 +89,6 @@ impl Default for Limits {
             escalation_seconds: 86_400,
             access_requests_a_day: 20,
             access_requests_need_reason: false,
-            writes_history_events: false,
             proof_demands: BTreeSet::new(),
         }
     }

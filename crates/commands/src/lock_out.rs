@@ -80,7 +80,13 @@ impl Decide for LockOut {
 
 fn suspend(staged: &mut StagedPolicy, user: UserId, ctx: &mut Context<'_>) -> Result<(), Refusal> {
     let policy = staged.policy();
-    if policy.user(user).is_none_or(|account| account.status != UserStatus::Invited) {
+    let status = policy.user(user).map(|account| account.status);
+    // An old log can't record a second suspension yet, and that must not hold up the removals.
+    if policy.has_old_format() && matches!(status, Some(UserStatus::Suspended | UserStatus::AwaitingDeletion))
+    {
+        return Ok(());
+    }
+    if status != Some(UserStatus::Invited) {
         return staged.decide_next_unless_refused(&SuspendUser { user }.into(), u64::MAX, ctx);
     }
     // An invited account can't be suspended. Ending its sessions ends its links, which are its only way in.

@@ -68,6 +68,8 @@ pub(crate) enum AccountChange<'e> {
     NewPassword,
     RemovedPassword,
     NewToken,
+    /// A reset link, or a new link for an invitation.
+    NewLink,
     RemovedFactor,
 }
 
@@ -151,7 +153,8 @@ const fn of_object(event: ObjectEvent<'_>) -> Meaning<'_> {
     }
 }
 
-/// A new account has no access yet, and the commands that create one have guards of their own.
+/// A new account has no access yet, and the commands that create one have guards of their own. An offboarding
+/// and a handover change the account by their other events.
 const fn of_user(event: UserEvent<'_>) -> Meaning<'_> {
     match event {
         UserEvent::Suspended(e) => Meaning::Changes(e.user, AccountChange::Suspension),
@@ -160,7 +163,11 @@ const fn of_user(event: UserEvent<'_>) -> Meaning<'_> {
         UserEvent::Reactivated(e) => Meaning::Changes(e.user, AccountChange::Return),
         UserEvent::DeletionCancelled(e) => Meaning::Changes(e.user, AccountChange::Return),
         UserEvent::ProfileChanged(e) => Meaning::Changes(e.user, AccountChange::Profile(e)),
-        UserEvent::Invited(_) | UserEvent::Registered(_) => Meaning::Nothing,
+        UserEvent::Invited(_)
+        | UserEvent::Registered(_)
+        | UserEvent::SuspendedAgain(_)
+        | UserEvent::Offboarded(_)
+        | UserEvent::HandedOver(_) => Meaning::Nothing,
     }
 }
 
@@ -171,7 +178,9 @@ const fn of_credential(event: CredentialEvent<'_>) -> Meaning<'_> {
         }
         CredentialEvent::PasswordChanged(e) => Meaning::Changes(e.user, AccountChange::RemovedPassword),
         CredentialEvent::TokenIssued(e) => Meaning::Changes(e.user, AccountChange::NewToken),
-        CredentialEvent::TokenRenewed(_)
+        CredentialEvent::LinkMade(e) => Meaning::Changes(e.user, AccountChange::NewLink),
+        CredentialEvent::LinkUsed(_)
+        | CredentialEvent::TokenRenewed(_)
         | CredentialEvent::TokenKept(_)
         | CredentialEvent::TokenRevoked(_)
         | CredentialEvent::SessionEnded(_)

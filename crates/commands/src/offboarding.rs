@@ -20,8 +20,8 @@ use crate::{
     users::{find_user, require_owns_nothing},
 };
 use charter_events::{
-    AgentBootstrapRevoked, AgentId, CorePermission, CredentialSessionsEnded, Effect, EligibilityId, Event,
-    GrantId, GroupId, ObjectId, Subject, Timestamp, TokenId, UserId,
+    AgentBootstrapRevoked, AgentId, CorePermission, Effect, EligibilityId, GrantId, GroupId, ObjectId,
+    Subject, Timestamp, TokenId, UserId, UserOffboarded,
 };
 use charter_policy::{Policy, UserStatus, work};
 
@@ -195,21 +195,12 @@ impl OffboardUser {
         Ok(())
     }
 
-    /// Ends the sessions twice in a row, which is how the log shows that a user has left (`Policy::has_left`). The
-    /// earlier steps have usually written the first of these events.
+    /// Records the offboarding, unless the user has left already and nothing has changed.
     fn record_leaving(&self, staged: &mut StagedPolicy, ctx: &Context<'_>) -> Result<(), Refusal> {
-        if self.account == AccountEnd::WithdrawInvitation {
+        if staged.events.is_empty() && staged.policy().has_left(self.user) {
             return Ok(());
         }
-        let user = self.user;
-        let policy = staged.policy();
-        let suspension = SuspendUser { user };
-        if policy.has_left(user) && !suspension.repeats_that_of_another(policy, ctx) {
-            return Ok(());
-        }
-        let ended = Event::from(CredentialSessionsEnded { user });
-        let missing = if staged.events.last() == Some(&ended) { 1 } else { 2 };
-        staged.add(vec![ended; missing], ctx)
+        staged.add(vec![UserOffboarded { user: self.user }.into()], ctx)
     }
 
     /// Ends the leaver's password and remaining tokens, and the passwords and invitations that they made for others.

@@ -1,7 +1,7 @@
 //! The envelope: the metadata recorded with each payload.
 
 use crate::{
-    areas::Event,
+    areas::{Event, old_versions::with_envelope},
     ids::{CommandId, EventId, LogId},
     position::{Hash, Offset},
     registry::DecodeError,
@@ -62,7 +62,8 @@ impl StoredEvent {
     /// # Errors
     /// [`DecodeError`] when this build can't read it.
     pub fn decode(&self) -> Result<Event, DecodeError> {
-        Event::decode(&self.type_name, self.schema, &self.payload)
+        let event = Event::decode(&self.type_name, self.schema, &self.payload)?;
+        Ok(with_envelope(event, self.schema, self.command.via))
     }
 
     /// Whether this is the last event of its command. Readers publish a state only after such an event.

@@ -213,7 +213,6 @@ fn control_config(
     config.engine.limits.access_requests_a_day = options.features.escalations.access_requests_per_day.into();
     config.engine.limits.access_requests_need_reason =
         options.features.escalations.access_requests_need_reason;
-    config.engine.limits.writes_history_events = options.history_events;
     config.engine.progress = Some(Arc::new(move |progress| reporter.progress(progress)));
     config.engine.follow_every = location.is_shared().then_some(FOLLOW_EVERY);
     config.engine.stale_decisions = Duration::from_secs(options.stale_decisions);

@@ -66,9 +66,6 @@ pub struct Options {
     #[arg(long, env = "CHARTER_STALE_DECISIONS", value_name = "SECONDS", default_value_t = 10)]
     #[arg(value_parser = clap::value_parser!(u64).range(0..=86_400))]
     pub(crate) stale_decisions: u64,
-    /// Record a marker event before each undo and each apply of a set.
-    #[arg(long, env = "CHARTER_HISTORY_EVENTS")]
-    pub(crate) history_events: bool,
     /// For how many seconds a server continues to answer after SIGTERM while it reports that it is not ready, so that
     /// load balancers can take it out first
     #[arg(long, env = "CHARTER_SHUTDOWN_DELAY", value_name = "SECONDS", default_value_t = 0)]

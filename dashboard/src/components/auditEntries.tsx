@@ -34,6 +34,8 @@ const SENTENCES: Partial<Record<string, Text>> = {
   "credential.token_renewed": "{actor} renewed a token of {user}",
   "credential.token_kept": "{actor} kept a token of {user} that an inactive user had issued",
   "credential.token_revoked": "{actor} revoked a token of {user}",
+  "customer.created": "{actor} created the customer {scope}",
+  "customer.ended": "{actor} ended {scope} as a customer",
   "escalation.activated": "{user} took the role {role} on {scope} for a time",
   "escalation.alarm_raised": "{user} used break-glass for {role} on {scope}",
   "escalation.approved": "{actor} approved {role} on {scope} for {user}",
@@ -65,6 +67,7 @@ const SENTENCES: Partial<Record<string, Text>> = {
   "integration.checked": "{actor} passed the application's check for {content} on {scope}",
   "keeper.replaced": "{actor} accepted the account of {user}",
   "installation.created": "{actor} created the installation",
+  "installation.format_changed": "{actor} began the new format of the log",
   "object.created": "{actor} created {scope}",
   "object.deleted": "{actor} deleted {scope}",
   "object.inheritance_changed": "{actor} changed the inheritance of {scope}",
@@ -76,6 +79,7 @@ const SENTENCES: Partial<Record<string, Text>> = {
   "operations.projection_rebuilt": "{actor} rebuilt a projection",
   "operations.clock_corrected": "{actor} corrected the clock",
   "operations.key_rotated": "{actor} replaced a key of the installation",
+  "history.grant_restored": "{actor} issued a grant in place of an earlier grant",
   "history.undone": "{actor} undid a change",
   "history.set_applied": "{actor} applied a plan",
   "operations.projection_skipped": "{actor} let a projection skip an event",
@@ -91,6 +95,7 @@ const SENTENCES: Partial<Record<string, Text>> = {
   "user.reactivated": "{actor} reactivated {user}",
   "user.registered": "{actor} created the account of {user}",
   "user.suspended": "{actor} suspended {user}",
+  "user.suspended_again": "{actor} also suspended the inactive user {user}",
 };
 
 /** Sentences for entries that have the `name` of their review or ceiling, or the `content` that was asked for. */
@@ -164,20 +169,32 @@ export function Author({ entry }: { entry: AuditEntry }) {
   return author ? <UserLink user={author} /> : <span className="name">{entry.actor.module ?? "Charter"}</span>;
 }
 
-/** Tells the deeds that the server has read from an event together with the state before it. */
+function madeLinkSentence({ link, shown }: Members): Text {
+  if (link === "reset")
+    return shown
+      ? "{actor} made a reset link for {user}, and was shown the link"
+      : "{actor} sent {user} a reset link by e-mail";
+  return shown
+    ? "{actor} made a new invitation link for {user}, and was shown the link"
+    : "{actor} sent {user} a new invitation link by e-mail";
+}
+
+/** Tells the deeds about accounts by their values, because an old log has no events of their own for them. */
 function accountSentence(entry: AuditEntry): Text | undefined {
   const before: Members = entry.old ?? {};
   const after: Members = entry.new ?? {};
   if (after.offboarded) return "{actor} offboarded {user}";
-  if (after.suspended_again)
+  if (entry.type === "credential.sessions_ended" && after.suspended_again)
     return "{actor} ended all sessions of the inactive user {user}, which counts as suspending them";
   if (after.may_make_link) return "{actor} ended all sessions and links of {user}, and may have made a new link";
   if (entry.type === "user.erased" && before.status === "invited") return "{actor} withdrew the invitation of {user}";
   if (entry.type === "user.registered" && after.link_from && !entry.actor.user)
     return "{user} accepted their invitation, whose last link was from {maker}";
+  if (after.link_proven) return "The password of {user} was set with a link that {maker} had made";
+  if (entry.type === "credential.link_made") return madeLinkSentence(after);
+  if (entry.type === "credential.link_used") return "{user} set their own password with a reset link";
   if (entry.type !== "credential.password_changed") return undefined;
   if (after.has_password === false) return "{actor} removed the password of {user}";
-  if (after.link_proven) return "The password of {user} was set with a link that {maker} had made";
   if (after.link_from) return "The password of {user} was set, perhaps with a link that {maker} had made";
   return authorOf(entry)?.id === entry.user?.id ? "{user} set their own password" : undefined;
 }
@@ -290,10 +307,13 @@ const UNSHOWN = [
   "request",
   "review",
   "grant",
+  "restores",
   // The sentence tells these.
   "offboarded",
   "suspended_again",
   "may_make_link",
+  "link",
+  "shown",
   "link_from",
   "link_proven",
 ];

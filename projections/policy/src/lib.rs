@@ -19,6 +19,7 @@ pub mod features;
 mod fold;
 mod list_filter;
 mod lookups;
+pub mod old_logs;
 pub mod periods;
 mod query_types;
 mod questions;
@@ -35,9 +36,7 @@ pub use error::{FoldError, SnapshotError};
 pub use features::{
     CUSTOMER_CEILING, CUSTOMER_MEMBERS,
     access_requests::{AccessRequest, AccessRequestAnswer, AccessRequestEnd, AccessRequestState},
-    access_reviews::{
-        AccessReview, AccessSource, RemainingAccess, ReviewAnswer, ReviewClose, ReviewFault, ReviewOutcome,
-    },
+    access_reviews::{AccessReview, RemainingAccess, ReviewAnswer, ReviewClose, ReviewFault, ReviewOutcome},
     agents::{Agent, AgentCredential, CertificateFault, Job, JobState, SupersededCertificate},
     apps::{AppDeploys, LastSwitch, StartedDeploy},
     factors::Factor,
@@ -53,7 +52,6 @@ pub use lookups::{
     listed_objects::ListedObject,
     name_holders::{NameHolder, NoNameHolder, PastName},
     privileges::{PRIVILEGED_KEYS, Privilege, privileged_keys_in},
-    signs::{SessionsEnd, UsedLink},
 };
 pub use query_types::{
     AllowedObjects, AllowedUser, Decision, DecisionReason, EffectiveEntry, EffectiveState, MISSING_ITEMS_MAX,
@@ -72,6 +70,7 @@ pub use state::{
     ceilings::CeilingOrigin,
     clock_corrections::ClockCorrection,
     escalations::{DirectUse, Escalation, EscalationNote, EscalationState},
+    log::Purpose,
     name_index::INDEXED_TEXT_BYTES_MIN,
     users::UserStatus,
 };
@@ -127,6 +126,7 @@ pub struct Policy {
     skipped: Arc<BTreeSet<(Slug, Offset)>>,
     clock_corrections: Arc<Vec<ClockCorrection>>,
     backups: Arc<Backups>,
+    log: Arc<state::log::Log>,
     recent_changes: RecentChanges,
     origins: state::origins::Origins,
     name_history: state::name_history::NameHistory,

@@ -84,6 +84,9 @@ pub(super) fn classify(before: &Policy, log_id: LogId, actor: &Actor, event: &Ev
         Area::Installation(InstallationEvent::Created(e)) => {
             managed(CREATE, entity("installation", log_id, Some(e.name.as_str())))
         }
+        Area::Installation(InstallationEvent::FormatChanged(_)) => {
+            managed(UPDATE, entity("installation", log_id, None))
+        }
         Area::Catalog(CatalogEvent::PermissionsRegistered(e)) => catalog(&e.namespace),
         Area::Catalog(CatalogEvent::PermissionsDeprecated(e)) => catalog(&e.namespace),
         Area::Catalog(CatalogEvent::PermissionsRemoved(e)) => catalog(&e.namespace),
@@ -133,6 +136,7 @@ pub(super) fn classify(before: &Policy, log_id: LogId, actor: &Actor, event: &Ev
             managed(UPDATE, entity("key", e.key.as_str(), None))
         }
         Area::History(HistoryEvent::Undone(e)) => managed(UPDATE, entity("command", e.first, None)),
+        Area::History(HistoryEvent::GrantRestored(e)) => managed(UPDATE, entity("grant", e.grant, None)),
         Area::History(HistoryEvent::SetApplied(e)) => {
             managed(UPDATE, entity("set", &e.set, Some(e.set.as_str())))
         }
@@ -169,7 +173,8 @@ fn groups(before: &Policy, event: GroupEvent<'_>) -> ClassifiedEvent {
     match event {
         GroupEvent::Created(e) => of_group(activity(6, "Create"), json!({"uid": e.group, "name": e.slug})),
         GroupEvent::BuiltInCreated(e) => {
-            let name = before.built_in_group(e.group).map(|group| group.reference);
+            let name =
+                before.built_in_group(e.group).map_or_else(|| e.name.to_string(), |group| group.reference);
             of_group(activity(6, "Create"), json!({"uid": e.group, "name": name}))
         }
         GroupEvent::Deleted(e) => of_group(activity(5, "Delete"), group(before, e.group)),
@@ -199,6 +204,9 @@ fn accounts(before: &Policy, event: UserEvent<'_>) -> ClassifiedEvent {
         UserEvent::DeletionScheduled(e) => account(disable, known(e.user)),
         UserEvent::DeletionCancelled(e) => account(activity(OTHER, "Restore"), known(e.user)),
         UserEvent::Erased(e) => account(activity(6, "Delete"), known(e.user)),
+        UserEvent::SuspendedAgain(e) => account(disable, known(e.user)),
+        UserEvent::Offboarded(e) => account(activity(OTHER, "Offboard"), known(e.user)),
+        UserEvent::HandedOver(e) => account(activity(OTHER, "Hand Over"), known(e.user)),
     }
 }
 
@@ -223,6 +231,8 @@ fn credentials(before: &Policy, actor: &Actor, event: CredentialEvent<'_>) -> Cl
             owned(DELETE, entity("session", e.session, None), user(before, e.user))
         }
         CredentialEvent::SessionsEnded(e) => account(activity(OTHER, "Sessions End"), user(before, e.user)),
+        CredentialEvent::LinkMade(e) => account(activity(OTHER, "Link Create"), user(before, e.user)),
+        CredentialEvent::LinkUsed(e) => account(activity(OTHER, "Link Use"), user(before, e.user)),
     }
 }
 

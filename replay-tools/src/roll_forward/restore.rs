@@ -11,7 +11,7 @@ use charter_events::{
     Actor, BackupRestored, CommandId, CommandMeta, Event, Hash, Head, StoredEvent, Timestamp, Via,
 };
 use charter_policy::{Caller, Policy};
-use charter_store::{Chain, Store, as_of::COMPLETE_RESTORE, restored};
+use charter_store::{Chain, Store, restored};
 use std::io::{Read, Seek};
 use uuid::Uuid;
 
@@ -84,6 +84,7 @@ impl Recovery {
             head: self.head.offset,
             hash: self.head.hash,
             digest: self.backup().contents.digest,
+            complete: self.is_complete,
         };
         let mut commands =
             vec![Command::from(RecordRestore { restored, keeps_agents: secrets.keeps_agents })];
@@ -106,7 +107,7 @@ impl Recovery {
             let meta = CommandMeta {
                 command_id: CommandId::new(Uuid::now_v7()),
                 actor: Caller::System.attribution(&policy),
-                via: if self.is_complete { COMPLETE_RESTORE } else { Via::Cli },
+                via: Via::Cli,
                 request_id: None,
                 reason: reason.map(str::to_owned),
             };

@@ -186,9 +186,7 @@ async fn cancelled_backup_keeps_the_key_file_unchanged() {
     let before = std::fs::read(folder.keys_file(log)).unwrap();
     append(
         &store,
-        vec![
-            GroupCreated { group: ids::group("x"), slug: "x".parse().unwrap(), name: ids::shown("x") }.into(),
-        ],
+        vec![GroupCreated::new(ids::group("x"), "x".parse().unwrap(), ids::shown("x")).into()],
         vec![],
     )
     .await;

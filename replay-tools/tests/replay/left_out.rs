@@ -411,7 +411,7 @@ fn groups_of_earlier_and_later_homes_are_named_as_users_write_them() {
     let with_home = |name: &str| {
         let folder = ids::object("folder", name);
         let slug = SlugInHome { home: folder, local: "on-call" }.to_slug().unwrap();
-        let group = GroupCreated { group: ids::group(name), slug, name: ids::shown(name) };
+        let group = GroupCreated::new(ids::group(name), slug, ids::shown(name));
         History::empty().folder(name, None).event(HomeDeclared { folder }).event(group)
     };
     let restored = folded(backup(), &with_home("eu"));

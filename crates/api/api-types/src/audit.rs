@@ -41,7 +41,7 @@ pub struct AuditEntry {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<u64>)]
     pub undoes: Option<Offset>,
-    /// With `set` or `undoes`: the caller's own words, which `reason` has after naming those.
+    /// With `set` or `undoes`: the caller's own words. Up to release 0.6.0, `reason` began with a prefix before them.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub given_reason: Option<String>,
     /// The affected user, such as the subject of a grant, a group member or an owner.

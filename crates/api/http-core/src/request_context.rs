@@ -6,7 +6,7 @@ use axum::{
     extract::FromRequestParts,
     http::{HeaderMap, HeaderValue, header, request::Parts},
 };
-use charter_commands::{Command, Undoes};
+use charter_commands::Command;
 use charter_control::{
     Authenticated, ClientKey, HistoricalPolicy, Preview, PreviewSlot, Receipt, Request, RequestMeta,
     SignInMethod, SignInOrigin,
@@ -211,10 +211,6 @@ impl RequestContext {
         let key =
             if self.route.method == "GET" { None } else { text(IDEMPOTENCY_KEY, IDEMPOTENCY_KEY_BYTES_MAX)? };
         let reason = text("x-reason", REASON_BYTES_MAX)?;
-        if reason.as_deref().is_some_and(Undoes::is_claimed_by) {
-            let detail = "must not start with `undoes <offset>`: only an undo records that";
-            return Err(Problem::invalid_header("X-Reason", detail));
-        }
         Ok(RequestMeta {
             request_id: text("x-request-id", charter_events::envelope::REQUEST_ID_BYTES_MAX)?,
             reason,

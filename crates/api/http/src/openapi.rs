@@ -151,8 +151,7 @@ fn table_parameters(route: &RouteRule) -> Vec<RefOr<Parameter>> {
         parameters.push(header("If-Match", description, etag.build().into(), true));
     }
     if route.writes {
-        let description = "The reason for the change, which is recorded with it: at most 1,024 bytes. It must not \
-                           begin with `undoes <offset>`";
+        let description = "The reason for the change, which is recorded with it: at most 1,024 bytes";
         parameters.push(header("X-Reason", description, text_within(REASON_BYTES_MAX), false));
         let description = "With the same key, a repeated request is carried out only once. Keys are stored for at \
                            least 24 hours";

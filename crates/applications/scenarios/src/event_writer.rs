@@ -150,7 +150,7 @@ impl EventWriter {
             let group = self.id(slug.to_string()).into();
             self.names.groups.insert(slug.clone(), group);
             let name = self.display(slug);
-            self.push(GroupCreated { group, slug: slug.clone(), name });
+            self.push(GroupCreated::new(group, slug.clone(), name));
             let mut seen = BTreeSet::new();
             for member in &**members {
                 let user = self

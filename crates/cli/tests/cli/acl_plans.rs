@@ -98,14 +98,14 @@ fn a_plan_is_void_once_its_set_was_applied_on_other_objects() {
 #[test]
 fn drift_reports_what_one_apply_could_not_change() {
     let (_data, _server, home) = demo();
-    apply(&home, &declare("server:lobby", "purge => true,", "identity => jun, rights => [read]"));
-    home.run_with(
-        &["grant", "allow", "hugo", "--role", "builder", "--on", "server:lobby", "--reason", "acl set other"],
-        "",
-    )
-    .done();
+    let site = declare("server:lobby", "purge => true,", "identity => jun, rights => [read]");
+    apply(&home, &site);
+    let other =
+        plan_of(&home, &declare("server:lobby", "", "identity => hugo, rights => [read]"), "--set other");
+    apply_file(&home, &other, "").done();
+    home.file("site.pp", &site);
     let drift = home.run("acl drift site.pp --detailed-exitcode");
-    assert!(drift.fails(6, "belongs to the set `other`").stdout.contains("- allow user:hugo role:builder"));
+    assert!(drift.fails(6, "belongs to the set `other`").stdout.contains("- allow user:hugo"));
 
     // Each entry has another set of keys.
     let rights = ["read", "start", "stop", "restart", "configure", "manage"];

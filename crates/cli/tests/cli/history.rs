@@ -40,7 +40,7 @@ fn undo_needs_confirmation_and_can_be_undone() {
 
     let undone = ada.run(&format!("undo {at} --yes")).done();
     let first = at - 2;
-    let last = at + 3;
+    let last = at + 5;
     let message = format!(
         "Undid events {first} to {at} with events {} to {last}. `charter undo {last}` reverses this.\n",
         at + 1
@@ -48,7 +48,7 @@ fn undo_needs_confirmation_and_can_be_undone() {
     assert_eq!(undone.stdout, message);
     ada.run("check bob core.user.read").done();
     let event = ada.run(&format!("audit events ls --after {at} -o json")).done().json();
-    assert_eq!(event[0]["reason"], format!("undoes {first}"));
+    assert_eq!(event[0]["payload"]["first"], first);
     let again = ada.run(&format!("undo {last} --yes -o json")).done().json();
     assert_eq!(again["undone_last"], Value::from(last));
     ada.run("check bob core.user.read").fails(3, "");

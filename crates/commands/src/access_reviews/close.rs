@@ -9,12 +9,13 @@ use crate::{
     catalog::chunks::chunks, command::Decide, staging::policy_after,
 };
 use charter_events::{
-    AccessReviewCeilingsListed, AccessReviewClosed, AccessReviewId, AccessReviewSettled, CeilingSet, Effect,
-    Event, GroupId, PermissionKey, Reach, ReviewItem, Subject, UnansweredItem, UserId,
+    AccessReviewCeilingsListed, AccessReviewChecked, AccessReviewClosed, AccessReviewId, AccessReviewSettled,
+    CeilingSet, Effect, Event, GroupId, ItemWithAccess, PermissionKey, Reach, ReviewItem, Subject,
+    UnansweredItem, UserId,
 };
 use charter_policy::{
     AccessReview, Caller, Completeness, DiffChange, DiffFilter, GrantView, Policy, RemainingAccess,
-    ReviewOutcome, SummaryOptions, UserStatus, features::access_reviews::ROLE_GREW, work,
+    ReviewOutcome, SummaryOptions, UserStatus, work,
 };
 
 /// The most items in one event. It also limits how long the revocations of one command hold the writer.
@@ -103,26 +104,21 @@ fn add_close(
     };
     let checked: Vec<&ReviewItem> = review.items().iter().filter(needs_record).collect();
     let last_step = work::steps_taken() + STEPS_OF_CHECK_MAX;
-    let remains = |item: &&ReviewItem| {
-        if review.is_kept(item.number) {
-            return Some(UnansweredItem { item: item.number, cause: Some(ROLE_GREW.to_owned()) });
-        }
-        let remaining = if work::steps_taken() < last_step {
+    let remains = |item: &ReviewItem| {
+        let RemainingAccess { sources, members } = if work::steps_taken() < last_step {
             after.remaining_access(review, &item.access, ctx.now)?
         } else {
             RemainingAccess::default()
         };
-        Some(UnansweredItem { item: item.number, cause: Some(remaining.to_cause()) })
+        Some(ItemWithAccess { item: item.number, sources, members })
     };
     let mut step = review.next_step();
-    // End with an empty event, which tells this check from the narrower check that stored reviews may have.
-    let end_of_check: Option<&[&ReviewItem]> = (!checked.is_empty()).then_some(&[]);
-    for items in checked.chunks(AccessReview::ITEMS_OF_CHECK_EVENT).chain(end_of_check) {
-        let unanswered = items.iter().filter_map(remains).collect();
-        events.push(
-            AccessReviewSettled { review: id, step, ended: Vec::new(), revoked: Vec::new(), unanswered }
-                .into(),
-        );
+    for items in checked.chunks(SETTLED_ITEMS_MAX) {
+        let (kept, ended): (Vec<&ReviewItem>, Vec<_>) =
+            items.iter().partition(|item| review.is_kept(item.number));
+        let still_has = ended.into_iter().filter_map(remains).collect();
+        let role_grew = kept.iter().map(|item| item.number).collect();
+        events.push(AccessReviewChecked { review: id, step, still_has, role_grew }.into());
         step += 1;
     }
     for ceilings in ceilings_in_force(&after, review) {

@@ -36,6 +36,8 @@ fn only_subject(before: &Policy, event: &Event) -> Option<Subject> {
         Event::GroupMemberRemoved(e) => Some(Subject::User(e.user)),
         Event::UserSuspended(e) => Some(Subject::User(e.user)),
         Event::CredentialSessionsEnded(e) => Some(Subject::User(e.user)),
+        Event::UserSuspendedAgain(e) => Some(Subject::User(e.user)),
+        Event::UserOffboarded(e) => Some(Subject::User(e.user)),
         _ => None,
     }
 }

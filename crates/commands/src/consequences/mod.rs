@@ -4,4 +4,5 @@
 pub(crate) mod access_requests;
 pub(crate) mod agent_work;
 mod concerned_escalations;
+pub(crate) mod customers;
 pub(crate) mod escalations;

@@ -16,9 +16,7 @@ use crate::{
     refusal::{Code, Refusal},
     users::find_existing_user,
 };
-use charter_events::{
-    CorePermission, CredentialPasswordChanged, CredentialSessionsEnded, Event, UserId, UserKind,
-};
+use charter_events::{CorePermission, CredentialPasswordChanged, CredentialSessionsEnded, UserId, UserKind};
 use charter_policy::Policy;
 
 /// Sets, changes or removes the password of the caller or of another user. Ends the sessions of that user.
@@ -32,21 +30,6 @@ pub struct ChangePassword {
 
 impl Decide for ChangePassword {
     fn decide(&self, policy: &Policy, ctx: &mut Context<'_>) -> Result<CommandEvents, Refusal> {
-        let mut events = self.events(policy, ctx)?;
-        // The fold takes a new password for the use of the pending link, unless that link has ended before.
-        if ctx.caller.user() == Some(self.user)
-            && self.has_password
-            && policy.would_link_change_keepers(self.user, ctx.now)
-        {
-            events.insert(0, CredentialSessionsEnded { user: self.user }.into());
-        }
-        Ok(CommandEvents::new(events))
-    }
-}
-
-impl ChangePassword {
-    /// Applies the guards, and returns the change itself.
-    pub(super) fn events(&self, policy: &Policy, ctx: &Context<'_>) -> Result<Vec<Event>, Refusal> {
         let own = ctx.caller.user() == Some(self.user);
         if own {
             require_unrestricted_token(ctx)?;
@@ -68,10 +51,10 @@ impl ChangePassword {
             require_lasting_way_in(policy, ctx, CorePermission::UserEdit, None)?;
         }
         if !self.has_password && !user.has_password {
-            return Ok(Vec::new());
+            return Ok(CommandEvents::unchanged());
         }
         let changed = CredentialPasswordChanged { user: user.id, has_password: self.has_password };
         let ended = CredentialSessionsEnded { user: user.id };
-        Ok(vec![changed.into(), ended.into()])
+        Ok(CommandEvents::new(vec![changed.into(), ended.into()]))
     }
 }

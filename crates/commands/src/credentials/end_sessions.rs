@@ -19,8 +19,7 @@ pub struct EndSessions {
 impl Decide for EndSessions {
     fn decide(&self, policy: &Policy, ctx: &mut Context<'_>) -> Result<CommandEvents, Refusal> {
         require_may_end_credentials(policy, ctx, self.user)?;
-        // The sessions and links of an inactive account ended with its suspension. A further event would count as a
-        // second suspension, which the directory that made the first suspension could not lift.
+        // The sessions and links of an inactive account ended with its suspension.
         let status = policy.user(self.user).map(|user| user.status);
         if matches!(status, Some(UserStatus::Suspended | UserStatus::AwaitingDeletion)) {
             return Ok(CommandEvents::unchanged());

@@ -18,7 +18,7 @@ use crate::{
     rules::privilege::is_trusted_caller,
     users::{find_user, invalid_state},
 };
-use charter_events::{CorePermission, CredentialSessionsEnded, UserId, UserKind};
+use charter_events::{CorePermission, CredentialLinkMade, CredentialSessionsEnded, UserId, UserKind};
 use charter_policy::{Policy, UserStatus};
 
 /// Creates a link with which a user sets a new password.
@@ -69,7 +69,10 @@ impl Decide for SendResetLink {
         if self.show_link {
             require_lasting_way_in(policy, ctx, CorePermission::UserEdit, None)?;
         }
-        // This event ends the account's existing sessions and invalidates its earlier one-time links.
-        Ok(CommandEvents::single(CredentialSessionsEnded { user: user.id }))
+        // End all sessions, because that event also ends the earlier links.
+        Ok(CommandEvents::new(vec![
+            CredentialSessionsEnded { user: user.id }.into(),
+            CredentialLinkMade { user: user.id, shown: self.show_link }.into(),
+        ]))
     }
 }

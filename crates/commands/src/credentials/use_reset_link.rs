@@ -10,7 +10,7 @@ use crate::{
     refusal::{Code, Refusal},
     rules::privilege::require_usable_link,
 };
-use charter_events::UserId;
+use charter_events::{CredentialLinkUsed, UserId};
 use charter_policy::Policy;
 
 /// Sets the caller's password with a reset link. Ends their sessions.
@@ -29,13 +29,8 @@ impl Decide for UseResetLink {
             return Err(Refusal::new(Code::Forbidden, "a reset link sets only the password of its own user"));
         }
         require_usable_link(policy, ctx, user, self.was_shown)?;
-        let change = ChangePassword { user, has_password: true };
-        // A user who created the link and saw it becomes a keeper: a user who may be able to use this account. For an
-        // e-mailed link, `decide` prevents that by ending the pending link before it changes the password.
-        if self.was_shown {
-            change.events(policy, ctx).map(CommandEvents::new)
-        } else {
-            change.decide(policy, ctx)
-        }
+        let mut decided = ChangePassword { user, has_password: true }.decide(policy, ctx)?;
+        decided.events.insert(0, CredentialLinkUsed { user, shown: self.was_shown }.into());
+        Ok(decided)
     }
 }

@@ -90,7 +90,7 @@ pub(crate) fn first_use(policy: &Policy, id: GroupId) -> Result<Option<Event>, R
     let Some(group) = policy.built_in_group(id).filter(|_| policy.group(id).is_none()) else {
         return Ok(None);
     };
-    Ok(Some(GroupBuiltInCreated { group: group.id, name: parse_constant(&group.name)? }.into()))
+    Ok(Some(GroupBuiltInCreated::new(group.id, parse_constant(&group.name)?).into()))
 }
 
 fn refusal(group: &BuiltInGroup, field: &str, what: &str) -> Refusal {

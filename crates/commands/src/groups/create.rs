@@ -35,7 +35,13 @@ impl Decide for CreateGroup {
             return Err(Refusal::limit("slug", "groups in one home", GROUPS_PER_HOME_MAX));
         }
         let group = GroupId::new(ctx.ids.next());
-        let created = GroupCreated { group, slug: self.slug.clone(), name: self.name.clone() };
+        let owner = match home {
+            Some(home) => policy.integration_of_object(home),
+            None => policy.integration_of_caller(ctx.caller),
+        };
+        let integration = owner.map(|it| it.service);
+        let created =
+            GroupCreated { group, slug: self.slug.clone(), name: self.name.clone(), home, integration };
         Ok(CommandEvents::created(group.as_uuid(), vec![created.into()]))
     }
 }

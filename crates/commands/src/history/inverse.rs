@@ -6,10 +6,10 @@ use super::{
 };
 use crate::{CreateGroup, CreateRole, IssueGrant};
 use charter_events::{
-    Actor, Area, CeilingEvent, CeilingSet, Content, CredentialEvent, DisplayName, EligibilityId, EndedBy,
-    Event, EventMeta, ExternalId, GrantEvent, GrantId, GrantIssued, GroupEvent, GroupId, ObjectEvent,
-    ObjectId, Offset, Pattern, ProfileField, RoleEvent, RoleId, Scope, SealedProfile, SeededRole, Slug,
-    Subject, Timestamp, TokenId, UserEvent, UserId, UserKind,
+    Area, CeilingEvent, CeilingSet, Content, CredentialEvent, DisplayName, EligibilityId, EndedBy, Event,
+    ExternalId, GrantEvent, GrantId, GrantIssued, GroupEvent, GroupId, ObjectEvent, ObjectId, Pattern,
+    ProfileField, RoleEvent, RoleId, Scope, SealedProfile, SeededRole, Slug, Subject, Timestamp, TokenId,
+    UserEvent, UserId, UserKind,
 };
 use charter_policy::{ContentView, GrantView, Policy};
 use std::collections::{BTreeMap, BTreeSet};
@@ -73,6 +73,7 @@ pub(super) enum Inverse {
         grant: GrantId,
     },
     GrantRemoved {
+        grant: GrantId,
         issue: IssueGrant,
     },
     Ceiling {
@@ -128,7 +129,7 @@ pub(super) enum Inverse {
 
 impl Inverse {
     /// Merges the next inverse into this inverse if both belong to one edit of a profile, so that one edit restores the
-    /// profile. Returns whether they were merged.
+    /// profile. Old logs split an edit of the address and the identity. Returns whether they were merged.
     pub(super) fn absorb(&mut self, next: &Self) -> bool {
         let Self::Profile { user, kind, profile, changed } = self else { return false };
         let Self::Profile { user: next_user, kind: next_kind, profile: next_profile, changed: more } = next
@@ -179,13 +180,11 @@ pub(super) struct CommandEffects {
     changes_access: bool,
     /// The grants that may have rested on an escalation which the command revoked.
     resting: BTreeSet<Uuid>,
-    /// The accounts that the command handed over.
-    handed_over: BTreeSet<UserId>,
 }
 
 impl CommandEffects {
     pub(super) fn of(before: &Policy, events: &[Event]) -> Self {
-        let mut effects = Self { handed_over: accounts_handed_over(before, events), ..Self::default() };
+        let mut effects = Self::default();
         for event in events {
             effects.changes_access |= changes_access(event);
             match event {
@@ -241,32 +240,6 @@ impl CommandEffects {
     }
 }
 
-/// Replays a command to find its handovers. The state before the command does not show them, because a handover first
-/// ends the account's credentials.
-fn accounts_handed_over(before: &Policy, events: &[Event]) -> BTreeSet<UserId> {
-    let mut accounts = BTreeSet::new();
-    let is_candidate =
-        |event: &Event| matches!(event, Event::UserProfileChanged(e) if e.sets_address_and_identity());
-    if !events.iter().any(is_candidate) {
-        return accounts;
-    }
-    let mut policy = before.clone();
-    // Once an event fails to apply, treat each later event that sets both address and identity as a handover, which
-    // blocks the undo. The replayed policy is then incomplete, so it can't rule a handover out.
-    let mut has_failed = false;
-    for event in events {
-        if let Event::UserProfileChanged(change) = event
-            && (policy.is_handover(change) || (has_failed && is_candidate(event)))
-        {
-            accounts.insert(change.user);
-        }
-        let offset = policy.version().plus(1).unwrap_or(Offset::MAX);
-        let meta = EventMeta { offset, recorded_at: policy.recorded_at(), actor: Actor::System };
-        has_failed = has_failed || policy.apply(&meta, event).is_err();
-    }
-    accounts
-}
-
 fn is_owner_role(policy: &Policy, role: RoleId) -> bool {
     policy.seeded_role(SeededRole::Owner) == Some(role)
 }
@@ -290,14 +263,6 @@ fn undoability_of(effects: &CommandEffects, before: &Policy, event: &Event) -> O
         Area::Grant(GrantEvent::Revoked(revoked)) => removed_grant(before, revoked.grant)?,
         Area::Grant(GrantEvent::Ended(ended)) => ended_grant(before, ended.grant, &ended.by)?,
         Area::Object(event) => object_undoability(before, event)?,
-        // Refuse to undo a handover. The undo would restore the old address and identity, so the users who set them
-        // might sign in to the account again without being recorded as its keepers.
-        Area::User(UserEvent::ProfileChanged(changed)) if effects.handed_over.contains(&changed.user) => {
-            Undoability::Impossible(NotUndoableReason::Handover)
-        }
-        Area::User(UserEvent::ProfileChanged(changed)) if before.marks_unvouched_opening(changed) => {
-            Undoability::WithAnother
-        }
         Area::User(event) => user_undoability(before, event)?,
         Area::Credential(CredentialEvent::TokenIssued(issued)) => {
             Undoability::Undo(Inverse::TokenIssued { token: issued.token })
@@ -412,7 +377,7 @@ fn removed_grant(before: &Policy, grant: GrantId) -> Option<Undoability> {
     if before.is_escalation_grant(grant) {
         return Some(Undoability::NotUndone(NotUndoableReason::Escalation));
     }
-    Some(Undoability::Undo(Inverse::GrantRemoved { issue: issue(&before.grant(grant)?) }))
+    Some(Undoability::Undo(Inverse::GrantRemoved { grant, issue: issue(&before.grant(grant)?) }))
 }
 
 fn ended_grant(before: &Policy, grant: GrantId, by: &EndedBy) -> Option<Undoability> {
@@ -476,7 +441,12 @@ fn object_undoability(before: &Policy, event: ObjectEvent<'_>) -> Option<Undoabi
 
 fn user_undoability(before: &Policy, event: UserEvent<'_>) -> Option<Undoability> {
     Some(Undoability::Undo(match event {
-        UserEvent::Invited(_) | UserEvent::Registered(_) | UserEvent::Erased(_) => return None,
+        UserEvent::Invited(_)
+        | UserEvent::Registered(_)
+        | UserEvent::Erased(_)
+        | UserEvent::SuspendedAgain(_)
+        | UserEvent::Offboarded(_)
+        | UserEvent::HandedOver(_) => return None,
         UserEvent::ProfileChanged(changed) => {
             let user = before.user(changed.user)?;
             Inverse::Profile {

@@ -44,7 +44,7 @@ impl UndoTarget {
                 Self::Member(*group, *user)
             }
             Inverse::Ceiling { scope, slug, .. } => Self::Ceiling(*scope, slug.clone()),
-            Inverse::GrantRemoved { issue } => Self::Grants(issue.subject, issue.scope),
+            Inverse::GrantRemoved { issue, .. } => Self::Grants(issue.subject, issue.scope),
             Inverse::ObjectRenamed { object, .. }
             | Inverse::ObjectMoved { object, .. }
             | Inverse::ObjectTransferred { object, .. }
@@ -92,7 +92,14 @@ impl UndoTarget {
                 | GrantEvent::KeysRemoved(_),
             )
             | Area::Object(ObjectEvent::Created(_) | ObjectEvent::Deleted(_))
-            | Area::User(UserEvent::Invited(_) | UserEvent::Registered(_) | UserEvent::Erased(_))
+            | Area::User(
+                UserEvent::Invited(_)
+                | UserEvent::Registered(_)
+                | UserEvent::Erased(_)
+                | UserEvent::SuspendedAgain(_)
+                | UserEvent::Offboarded(_)
+                | UserEvent::HandedOver(_),
+            )
             | Area::Credential(_)
             | Area::Escalation(_)
             | Area::Feature(_)
@@ -140,7 +147,7 @@ impl LaterChanges {
                 self.external_id |= e.external_id != external_id.after;
                 false
             }
-            (Inverse::GrantRemoved { issue }, Event::GrantIssued(e)) => {
+            (Inverse::GrantRemoved { issue, .. }, Event::GrantIssued(e)) => {
                 // Treat a later grant with the same effect and content as replacing the removed grant, whatever its
                 // start and expiry. Restoring the removed grant could override the dates that were chosen later.
                 e.effect == issue.effect && e.content == issue.content
@@ -152,7 +159,7 @@ impl LaterChanges {
                 // Only the values that the command changed are compared. Later commands may have changed others and
                 // changed them back.
                 let kind_again = kind.before != kind.after && e.kind != kind.after;
-                // A handover decides the address and the identity again, even if both stay.
+                // An event that sets the address and the identity decides them again, even if both stay.
                 let is_restated = e.sets_address_and_identity();
                 kind_again || is_restated || (profile.before != profile.after && e.profile != profile.after)
             }

@@ -3,7 +3,7 @@
 use super::not_undoable::NotUndoableReason;
 use charter_events::{
     AgentEvent, Area, CredentialEvent, EndedBy, Event, FeatureEvent, GrantEvent, IntegrationEvent,
-    ObjectEvent, UserEvent,
+    KeeperEvent, ObjectEvent, UserEvent,
 };
 use charter_policy::features::undo_advice;
 
@@ -50,6 +50,9 @@ pub(super) fn never_undoable(event: &Event, command_changes_access: bool) -> Opt
             CommandStays(NotUndoableReason::Account)
         }
         Area::User(UserEvent::Erased(_)) => CommandStays(NotUndoableReason::Erased),
+        // The undo would restore the old address and identity, so the users who set them might sign in to the account
+        // again without being recorded as its keepers.
+        Area::User(UserEvent::HandedOver(_)) => CommandStays(NotUndoableReason::Handover),
         // An offboarding also ends credentials, and so did a grant before release 0.4.0. The credentials are not
         // restored, but the rest of the command can be undone.
         Area::Credential(
@@ -63,8 +66,14 @@ pub(super) fn never_undoable(event: &Event, command_changes_access: bool) -> Opt
             | CredentialEvent::TokenKept(_)
             | CredentialEvent::TokenRevoked(_),
         ) => CommandStays(NotUndoableReason::Secret),
-        Area::Credential(CredentialEvent::SessionEnded(_) | CredentialEvent::SessionsEnded(_)) => {
-            EventStays(NotUndoableReason::Session)
+        Area::Credential(
+            CredentialEvent::SessionEnded(_)
+            | CredentialEvent::SessionsEnded(_)
+            | CredentialEvent::LinkMade(_)
+            | CredentialEvent::LinkUsed(_),
+        ) => EventStays(NotUndoableReason::Session),
+        Area::User(UserEvent::SuspendedAgain(_) | UserEvent::Offboarded(_)) => {
+            EventStays(NotUndoableReason::Record)
         }
         Area::Operations(_) => CommandStays(NotUndoableReason::Record),
         Area::Escalation(_) => EventStays(NotUndoableReason::Escalation),
@@ -76,6 +85,7 @@ pub(super) fn never_undoable(event: &Event, command_changes_access: bool) -> Opt
         | Area::Credential(CredentialEvent::TokenIssued(_))
         | Area::Ceiling(_)
         | Area::History(_)
+        | Area::Feature(FeatureEvent::Customer(_) | FeatureEvent::Keeper(KeeperEvent::Distrusted(_)))
         | Area::Feature(FeatureEvent::Integration(
             IntegrationEvent::Acted(_) | IntegrationEvent::Checked(_) | IntegrationEvent::ResourceAdded(_),
         )) => return None,

@@ -140,13 +140,13 @@ impl Offer<'_> {
                 let grant = self.policy.grant(e.grant)?;
                 !grant.is_owner_grant && !self.policy.is_escalation_grant(grant.id) && may_manage(e.scope)
             }
-            GrantEvent::Revoked(_) => {
+            GrantEvent::Revoked(e) => {
                 let issue = earlier.grant.clone()?;
                 // An undo does not restore the temporary grants that ended with an escalation.
                 let ended_with_escalation = self.revokes_escalation && issue.expires_at.is_some();
                 !ended_with_escalation
                     && may_manage(issue.scope)
-                    && self.is_planned(&Inverse::GrantRemoved { issue })
+                    && self.is_planned(&Inverse::GrantRemoved { grant: e.grant, issue })
             }
             GrantEvent::Ended(_) | GrantEvent::Expired(_) | GrantEvent::KeysRemoved(_) => false,
         })
@@ -279,7 +279,12 @@ impl Offer<'_> {
             UserEvent::DeletionCancelled(e) => {
                 status(e.user)? != UserStatus::AwaitingDeletion && may(CorePermission::UserDelete)
             }
-            UserEvent::Invited(_) | UserEvent::Registered(_) | UserEvent::Erased(_) => false,
+            UserEvent::Invited(_)
+            | UserEvent::Registered(_)
+            | UserEvent::Erased(_)
+            | UserEvent::SuspendedAgain(_)
+            | UserEvent::Offboarded(_)
+            | UserEvent::HandedOver(_) => false,
         })
     }
 }

@@ -102,7 +102,7 @@ impl UndoContext<'_> {
             Inverse::MemberRemoved { group, user } => {
                 has_left(*user) && !self.policy.ceiling_keeps_members(*group)
             }
-            Inverse::GrantRemoved { issue } => {
+            Inverse::GrantRemoved { issue, .. } => {
                 issue.effect == Effect::Allow
                     && matches!(issue.subject, Subject::User(user) if has_left(user))
             }
@@ -163,7 +163,7 @@ impl UndoContext<'_> {
                 Some(_) => Ok(run(RevokeGrant { grant: *grant })),
                 None => Err(InversePlan::NotNeeded(NotUndoableReason::Already)),
             },
-            Inverse::GrantRemoved { issue } => self.reissue(issue),
+            Inverse::GrantRemoved { issue, .. } => self.reissue(issue),
             Inverse::Ceiling { scope, slug, terms } => self.plan_ceiling(*scope, slug, terms),
             Inverse::TokenIssued { token } => match self.policy.token(*token) {
                 Some(_) => Ok(run(RevokeToken { token: *token })),

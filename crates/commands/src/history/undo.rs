@@ -20,8 +20,11 @@ use crate::{
     command::Decide,
     refusal::{Code, Refusal},
 };
-use charter_events::{CeilingSet, CorePermission, DecodeError, Event, Offset, StoredEvent, Timestamp};
-use charter_policy::Policy;
+use charter_events::{
+    Actor, CeilingSet, CorePermission, DecodeError, Event, HistoryGrantRestored, Offset, StoredEvent,
+    Timestamp,
+};
+use charter_policy::{Policy, old_logs};
 use std::collections::BTreeMap;
 
 /// Undoes a command. Create it with [`Undo::of`], then pass it all later events with [`Undo::observe`].
@@ -76,12 +79,13 @@ impl Undo {
     }
 
     /// Prepares the undo of a command from the state just before it. `events` are all events of the command, the first
-    /// at offset `first`; at most [`UNDO_EVENTS_MAX`].
+    /// at offset `first`; at most [`UNDO_EVENTS_MAX`]. `actor` has sent the command.
     ///
     /// # Errors
     /// Returns [`NotUndoable`] if one of the events can never be undone.
-    pub fn of(before: &Policy, first: Offset, events: &[Event]) -> Result<Self, NotUndoable> {
+    pub fn of(before: &Policy, first: Offset, actor: &Actor, events: &[Event]) -> Result<Self, NotUndoable> {
         let effects = CommandEffects::of(before, events);
+        let facts = old_logs::facts_about_profiles(before, actor, events);
         let mut inverses: Vec<UndoableEvent> = Vec::new();
         let mut impossible = Vec::new();
         let mut not_undone = Vec::new();
@@ -90,7 +94,7 @@ impl Undo {
             last = first.plus(index).unwrap_or(Offset::MAX);
             let offset = last;
             let type_name = event.type_name();
-            match effects.undoability(before, event) {
+            match effects.undoability(before, facts.get(&index).unwrap_or(event)) {
                 Undoability::Undo(inverse) => {
                     if inverses.last_mut().is_some_and(|previous| previous.inverse.absorb(&inverse)) {
                         continue;
@@ -232,6 +236,10 @@ impl Decide for Undo {
             let command = recreated.with_new_ids(&subcommand.command);
             let new_id = staged.decide_next(&command, ctx).map_err(|refusal| with_event(undone, refusal))?;
             recreated.record(&subcommand, new_id);
+            if let (Inverse::GrantRemoved { grant, .. }, Some(new_id)) = (&undone.inverse, new_id) {
+                staged
+                    .add(vec![HistoryGrantRestored { grant: new_id.into(), restores: *grant }.into()], ctx)?;
+            }
             if let Inverse::Ceiling { terms, .. } = &undone.inverse
                 && let Some(earlier) = &terms.before
             {

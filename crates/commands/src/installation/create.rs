@@ -10,8 +10,8 @@ use crate::{
     refusal::{Code, Refusal},
 };
 use charter_events::{
-    DisplayName, Event, InstallationCreated, Namespace, ObjectTypesRegistered, PermissionsRegistered,
-    RoleCreated, RoleId,
+    DisplayName, Event, FormatChanged, InstallationCreated, Namespace, ObjectTypesRegistered,
+    PermissionsRegistered, RoleCreated, RoleId,
 };
 use charter_policy::Policy;
 
@@ -29,7 +29,8 @@ impl Decide for CreateInstallation {
         if policy.installation().is_some() {
             return Err(Refusal::new(Code::AlreadyInstalled, "the installation already exists"));
         }
-        let mut events: Vec<Event> = vec![InstallationCreated { name: self.name.clone() }.into()];
+        let mut events: Vec<Event> =
+            vec![InstallationCreated { name: self.name.clone() }.into(), FormatChanged {}.into()];
         events.extend(core_events()?);
         for role in core_catalog::seeded_roles()? {
             let created = RoleCreated {

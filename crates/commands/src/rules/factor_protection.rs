@@ -40,6 +40,7 @@ fn opened_account(policy: &Policy, event: &Event) -> Option<UserId> {
             e.profile.identity.is_some() && e.profile.identity != policy.user(user)?.profile?.identity
         }
         AccountChange::NewPassword
+        | AccountChange::NewLink
         | AccountChange::RemovedPassword
         | AccountChange::Suspension
         | AccountChange::ScheduledDeletion

@@ -89,6 +89,7 @@ fn require_respected_by_feature(policy: &Policy, event: FeatureEvent<'_>) -> Res
         | FeatureEvent::App(_)
         | FeatureEvent::Factor(_)
         | FeatureEvent::Keeper(_)
+        | FeatureEvent::Customer(_)
         | FeatureEvent::AccessReview(_) => Ok(()),
     }
 }

@@ -50,9 +50,13 @@ fn is_locked_out_by_caller(after: &Policy, user: UserId, ctx: &Context<'_>) -> b
 #[deny(clippy::wildcard_enum_match_arm)]
 fn may_remove_administrator(policy: &Policy, event: &Event) -> bool {
     match meaning_of(event) {
-        Meaning::Changes(_, change) => {
-            !matches!(change, AccountChange::Return | AccountChange::NewToken | AccountChange::RemovedFactor)
-        }
+        Meaning::Changes(_, change) => !matches!(
+            change,
+            AccountChange::Return
+                | AccountChange::NewToken
+                | AccountChange::NewLink
+                | AccountChange::RemovedFactor
+        ),
         Meaning::Ends(End::Role(_) | End::Group | End::Membership(..)) => true,
         Meaning::Ends(End::Grant(grant)) => is_global(policy, grant),
         Meaning::Redefines(Definition::Role(change)) => change.removed.iter().any(Pattern::is_wildcard),

@@ -2,7 +2,7 @@
 //! effect: a group, a role, an undo or a plan is no way round.
 
 use crate::{
-    Command, Context, Guard, Refusal,
+    Context, Guard, Refusal,
     delegation::items,
     meaning::{AccountChange, End, Meaning, Start, meaning_of},
     proof_demand::{ProofDemand, needs_proof, own_factors_refusal},
@@ -18,7 +18,6 @@ use std::collections::BTreeSet;
 /// Refuses a command whose effect demands a fresh proof that the caller does not have.
 pub(crate) fn require_demanded_proof(
     policy: &Policy,
-    command: &Command,
     events: &[Event],
     ctx: &Context<'_>,
 ) -> Result<(), Refusal> {
@@ -31,7 +30,7 @@ pub(crate) fn require_demanded_proof(
         if let Some(refusal) = events.iter().find_map(of_event) {
             return Err(refusal);
         }
-        if !demands.is_empty() && passes_privilege_on(policy, command, events, ctx) {
+        if !demands.is_empty() && passes_privilege_on(policy, events, ctx) {
             return Err(ProofDemand::Administrator.refusal());
         }
         Ok(())
@@ -160,7 +159,8 @@ fn refusal_for_feature(
         | FeatureEvent::AccessRequest(_)
         | FeatureEvent::AccessReview(_)
         | FeatureEvent::Home(_)
-        | FeatureEvent::Keeper(_) => None,
+        | FeatureEvent::Keeper(_)
+        | FeatureEvent::Customer(_) => None,
     }
 }
 
@@ -172,18 +172,18 @@ fn avoids_a_demand(policy: &Policy, given: &Eligibility) -> bool {
 
 /// Whether a command gives a privileged permission, or opens a privileged account. Every demand for a proof covers such
 /// commands. Otherwise a caller could create an account, give it the permission, and sign in to it for a fresh proof.
-fn passes_privilege_on(policy: &Policy, command: &Command, events: &[Event], ctx: &Context<'_>) -> bool {
+fn passes_privilege_on(policy: &Policy, events: &[Event], ctx: &Context<'_>) -> bool {
     let is_privileged = |user| policy.is_privileged(user, ctx.now);
     // Replacing an account's keepers clears the account for a promotion, so it counts as well.
     let replaces_keepers =
-        matches!(command, Command::HandOver(_) | Command::ConfirmIdentity(_) | Command::AcceptAccounts(_));
-    (replaces_keepers && !events.is_empty())
+        |event: &Event| matches!(event, Event::UserHandedOver(_) | Event::KeeperReplaced(_));
+    events.iter().any(replaces_keepers)
         || events.iter().any(|event| {
             puts_privilege_in_force(policy, event, ctx.now)
                 && !frees_only_inactive_user(policy, event, events)
         })
         || !subjects_given_privileges(policy, events, ctx.now).is_empty()
-        || opened_accounts(policy, command, events, ctx.caller).into_iter().any(is_privileged)
+        || opened_accounts(policy, events, ctx.caller).into_iter().any(is_privileged)
 }
 
 /// Whether an event takes a membership or a grant from a user who is inactive after the command. So an offboarding

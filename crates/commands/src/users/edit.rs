@@ -49,32 +49,6 @@ pub struct EditUser {
 
 impl Decide for EditUser {
     fn decide(&self, policy: &Policy, ctx: &mut Context<'_>) -> Result<CommandEvents, Refusal> {
-        let decided = self.decide_unsplit(policy, ctx)?;
-        let events = decided.events.into_iter().flat_map(split_address_from_identity).collect();
-        Ok(CommandEvents { events, ..decided })
-    }
-}
-
-/// Records a change of both the address and the identity as two events, because the fold could take a single event for
-/// a handover. Both events carry the whole new profile, which is encrypted and can't be divided.
-fn split_address_from_identity(event: Event) -> Vec<Event> {
-    match event {
-        Event::UserProfileChanged(mut change) if change.sets_address_and_identity() => {
-            let of_identity = UserProfileChanged { changed: vec![ProfileField::Identity], ..change.clone() };
-            change.changed.retain(|field| *field != ProfileField::Identity);
-            vec![change.into(), of_identity.into()]
-        }
-        other => vec![other],
-    }
-}
-
-impl EditUser {
-    /// Decides the edit with one event for all changed fields. Only a handover stores the result in this form.
-    pub(crate) fn decide_unsplit(
-        &self,
-        policy: &Policy,
-        ctx: &mut Context<'_>,
-    ) -> Result<CommandEvents, Refusal> {
         require_global(policy, ctx, CorePermission::UserEdit)?;
         let user = find_existing_user(policy, self.user)?;
         require_may_change(policy, ctx, user.id)?;
@@ -129,7 +103,9 @@ impl EditUser {
         events.extend(tokens.iter().map(|token| Event::from(CredentialTokenRevoked { token: token.id })));
         Ok(CommandEvents { ended_credentials: tokens.len(), ..CommandEvents::new(events) })
     }
+}
 
+impl EditUser {
     /// Returns the fields that the caller lists, and those whose tags differ. The names are encrypted, but their tags
     /// can be compared.
     fn changed(&self, user: &UserView<'_>, profile: &SealedProfile) -> BTreeSet<ProfileField> {

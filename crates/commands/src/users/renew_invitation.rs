@@ -16,7 +16,7 @@ use crate::{
     refusal::{Code, Refusal},
     rules::privilege::has_untrusted_address,
 };
-use charter_events::{CorePermission, CredentialSessionsEnded, UserId};
+use charter_events::{CorePermission, CredentialLinkMade, CredentialSessionsEnded, UserId};
 use charter_policy::{Policy, UserStatus};
 
 /// Replaces the link of an invitation.
@@ -52,6 +52,9 @@ impl Decide for RenewInvitation {
         })?;
         require_lasting_way_in(policy, ctx, CorePermission::UserCreate, None)?;
         // End all sessions, because that event also ends the earlier invitation links.
-        Ok(CommandEvents::single(CredentialSessionsEnded { user: user.id }))
+        Ok(CommandEvents::new(vec![
+            CredentialSessionsEnded { user: user.id }.into(),
+            CredentialLinkMade { user: user.id, shown: self.show_link }.into(),
+        ]))
     }
 }

@@ -7,7 +7,7 @@
 
 use super::{find_user, invalid_state, require_may_suspend};
 use crate::{CommandEvents, Context, command::Decide, refusal::Refusal};
-use charter_events::{CredentialSessionsEnded, UserId, UserSuspended};
+use charter_events::{CredentialSessionsEnded, UserId, UserSuspended, UserSuspendedAgain};
 use charter_policy::{Policy, UserStatus};
 
 /// Suspends an account at once. Only its sessions are lost.
@@ -30,7 +30,7 @@ impl Decide for SuspendUser {
             UserStatus::Suspended | UserStatus::AwaitingDeletion
                 if self.repeats_that_of_another(policy, ctx) =>
             {
-                Ok(CommandEvents::single(CredentialSessionsEnded { user: user.id }))
+                Ok(CommandEvents::single(UserSuspendedAgain { user: user.id }))
             }
             UserStatus::Suspended | UserStatus::AwaitingDeletion => Ok(CommandEvents::unchanged()),
             UserStatus::Invited | UserStatus::Erased => Err(invalid_state(&user)),

@@ -163,7 +163,7 @@ cases! {
         assert_eq!(states(&w), ["unknown", "cancelled"]);
         w.refused("system", report(agent, 1, connect()), Code::InvalidCredential);
         w.policy = snapshot;
-        let restored = BackupRestored { head: Offset::ZERO, hash: Hash::ZERO, digest: Hash::ZERO };
+        let restored = BackupRestored { head: Offset::ZERO, hash: Hash::ZERO, digest: Hash::ZERO, complete: false };
         w.ok("system", RecordRestore { restored, keeps_agents: false });
         assert_eq!(states(&w), ["unknown", "unknown"]);
     }
@@ -177,7 +177,7 @@ cases! {
         }
         w.ok("root", new_authority(Some(END)));
         assert!(credential(&w).is_some_and(|held| held.rotation_requested));
-        let restored = BackupRestored { head: Offset::ZERO, hash: Hash::ZERO, digest: Hash::ZERO };
+        let restored = BackupRestored { head: Offset::ZERO, hash: Hash::ZERO, digest: Hash::ZERO, complete: false };
         w.ok("system", RecordRestore { restored, keeps_agents: false });
         w.ok("root", new_authority(Some(END)));
         assert!(credential(&w).is_some_and(|held| held.suspended));

@@ -8,9 +8,9 @@
 
 use charter_commands::{Code, Command, CommandEvents, Context, Ids, Limits, Refusal, core_catalog, decide};
 use charter_events::{
-    Actor, CredentialPasswordChanged, Event, EventMeta, InstallationCreated, Namespace, ObjectId,
-    ObjectTypesRegistered, Offset, Pattern, PermissionKey, PermissionsRegistered, RoleCreated, Scope,
-    Timestamp, TokenId, UserId,
+    Actor, CredentialPasswordChanged, Event, EventMeta, FormatChanged, InstallationCreated, Namespace,
+    ObjectId, ObjectTypesRegistered, Offset, Pattern, PermissionKey, PermissionsRegistered, RoleCreated,
+    Scope, Timestamp, TokenId, UserId,
 };
 use charter_policy::{Caller, Policy};
 use charter_testkit::{History, SequentialIds, at, history::parsed, ids, to_user};
@@ -68,7 +68,8 @@ pub(crate) fn with_rack_type(history: History) -> History {
 
 /// Returns the first events of an installation. The ids of the roles derive from their slugs.
 fn installation() -> History {
-    let mut history = History::empty().event(InstallationCreated { name: ids::shown("Test") });
+    let mut history =
+        History::empty().event(InstallationCreated { name: ids::shown("Test") }).event(FormatChanged {});
     let core = Namespace::core();
     let revision = Some(core_catalog::REVISION);
     let types = vec![core_catalog::folder_type().unwrap()];

@@ -157,7 +157,7 @@ cases! {
         for opening in recoveries("c").into_iter().chain([link("c", Some("mine")).into(), in_batch.into()]) {
             let mut w = world();
             let events = w.ok_as(&limited_token("root", &["core.user.edit"]), opening).events;
-            assert_eq!(events.last().map(Event::type_name), Some("user.profile_changed"));
+            assert_eq!(events.last().map(Event::type_name), Some("keeper.distrusted"));
             w.ok("root", reset("c"));
             w.refused("root", promotion("c"), Code::IdentityNotConfirmed);
             w.ok("root", hand_over("c"));

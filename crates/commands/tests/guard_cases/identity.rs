@@ -175,7 +175,8 @@ cases! {
             w.refused("b", logged.undo(), Code::NotHeld);
         }
         let logged = execute(&mut w, "root", link("b", Some("home")));
-        assert_eq!(names(&w.ok("root", logged.undo())), ["user.profile_changed", "credential.sessions_ended"]);
+        let undone = w.ok("root", logged.undo());
+        assert_eq!(names(&undone), ["history.undone", "user.profile_changed", "credential.sessions_ended"]);
         assert!(w.policy.user(user("b")).unwrap().profile.unwrap().identity.is_none());
         // Another user is linked to the identity by now.
         let logged = execute(&mut w, "root", link("b", Some("home")));

@@ -8,7 +8,7 @@ use crate::{
     undo::execute,
 };
 use charter_commands::*;
-use charter_events::{ClusterLinked, ProfileField, Scope, Subject, TokenId, UserKind};
+use charter_events::{Actor, ClusterLinked, ProfileField, Scope, Subject, TokenId, UserKind};
 use charter_policy::Policy;
 use charter_testkit::{ids, to_group, to_user};
 
@@ -200,7 +200,7 @@ cases! {
         let profile = Some(known_as(NEW, Some("of carol")));
         let handover = HandOver { user: user(NEW), profile, has_password: false };
         let events = w.decide(&caller("root"), handover.clone()).unwrap().events;
-        assert!(Undo::of(&w.policy, w.policy.version().plus(1).unwrap(), &events).is_err());
+        assert!(Undo::of(&w.policy, w.policy.version().plus(1).unwrap(), &Actor::User(user("root")), &events).is_err());
 
         let corrected = execute(&mut w, "root", link(NEW, Some("of carol")));
         w.accepts("root", corrected.undo());
@@ -217,7 +217,7 @@ cases! {
 
         let undone = w.ok("root", edited.undo());
         let types: Vec<_> = undone.events.iter().map(|event| event.type_name()).collect();
-        assert_eq!(types, ["user.profile_changed", "user.profile_changed", "credential.sessions_ended"]);
+        assert_eq!(types, ["history.undone", "user.profile_changed", "credential.sessions_ended"]);
         assert_eq!(w.policy.user(user(NEW)).unwrap().profile, Some(&known_as(NEW, Some("of a"))));
         w.refused("root", promotion(), Code::IdentityNotConfirmed);
     }

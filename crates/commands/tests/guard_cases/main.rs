@@ -46,6 +46,7 @@ mod last_administrator;
 mod modules;
 mod no_escalation;
 mod offboarding;
+mod old_logs;
 mod presence;
 mod random_commands;
 mod removals;

@@ -96,7 +96,8 @@ cases! {
         w.refused("c", renew(true), Code::Forbidden);
         w.ok("root", InviteUser { user: user("new"), kind: UserKind::Person, profile: ids::profile("new") });
         let events = w.ok("a", renew(true)).events;
-        assert_eq!(events.iter().map(Event::type_name).collect::<Vec<_>>(), ["credential.sessions_ended"]);
+        let types: Vec<_> = events.iter().map(Event::type_name).collect();
+        assert_eq!(types, ["credential.sessions_ended", "credential.link_made"]);
         w.ok("root", issue("new", &["core.group.read"], charter_events::Scope::Global));
         w.refused("a", renew(true), Code::NotHeld);
         w.accepts("a", renew(false));
@@ -119,7 +120,8 @@ cases! {
         w.refused("c", link("b", true), Code::Forbidden);
         w.refused("a", link("nobody", true), Code::NotFound);
         let events = w.ok("a", link("c", true)).events;
-        assert_eq!(events.iter().map(Event::type_name).collect::<Vec<_>>(), ["credential.sessions_ended"]);
+        let types: Vec<_> = events.iter().map(Event::type_name).collect();
+        assert_eq!(types, ["credential.sessions_ended", "credential.link_made"]);
         w.ok("root", issue("c", &["core.group.read"], charter_events::Scope::Global));
         w.refused("a", link("c", true), Code::NotHeld);
         w.accepts("a", link("c", false));

@@ -26,7 +26,7 @@ impl LoggedCommand {
     }
 
     pub(crate) fn try_undo(&self) -> Result<Undo, NotUndoable> {
-        Undo::of(&self.before, self.first, &self.events)
+        Undo::of(&self.before, self.first, &Actor::User(user("root")), &self.events)
     }
 
     /// Returns the reasons why the command can't be undone in any state.
@@ -304,7 +304,7 @@ cases! {
         let group = w.policy.group_by_slug("g").unwrap();
         assert_eq!(w.policy.members(group).collect::<Vec<_>>(), [user("c")]);
         assert!(w.can("c", START, Scope::Global));
-        assert_eq!(undone.events.len(), 4);
+        assert_eq!(undone.events.len(), 7);
         // Deleting the group again undoes the undo.
         let again = execute(&mut w, "root", undone.undo());
         assert!(w.policy.group_by_slug("g").is_none() && !w.can("c", START, Scope::Global));
@@ -319,7 +319,7 @@ cases! {
         let undone = execute(&mut w, "root", deleted.undo());
         let group = w.policy.group(w.policy.group_by_slug("g").unwrap()).unwrap();
         assert_eq!(group.external_id.cloned(), external_id);
-        assert_eq!((group.member_count, undone.events.len()), (1, 3));
+        assert_eq!((group.member_count, undone.events.len()), (1, 4));
         let again = execute(&mut w, "root", undone.undo());
         assert!(w.policy.group_by_slug("g").is_none());
         w.accepts("root", again.undo());

@@ -166,7 +166,7 @@ cases! {
                 .iter()
                 .all(|why| [NotUndoableReason::Erased, NotUndoableReason::Secret].contains(why))
         );
-        let restored = BackupRestored { head: Offset::ZERO, hash: Hash::ZERO, digest: Hash::ZERO };
+        let restored = BackupRestored { head: Offset::ZERO, hash: Hash::ZERO, digest: Hash::ZERO, complete: false };
         assert_eq!(record(&mut w, vec![restored.into()]).permanent_reasons(), [NotUndoableReason::Record]);
         let beginning = LoggedCommand {
             before: Policy::new(),
@@ -299,7 +299,7 @@ fn large_command_is_undone_as_a_whole() {
     let deleted = execute(&mut w, "root", DeleteGroup { group: ids::group("all") });
     assert_eq!(deleted.events.len(), 20_501);
     let undone = w.ok("root", deleted.undo());
-    assert_eq!(undone.events.len(), 20_501);
+    assert_eq!(undone.events.len(), 1 + 20_501 + 500, "the undo is stated, and each grant is linked");
     assert!(w.can("u19999", START, on_server("o499")));
 }
 

@@ -7,7 +7,9 @@ use crate::{
     control::{ControlPlane, ControlState, LeaderWork},
     erasures, inactive_issuers,
 };
-use charter_commands::{Command, EraseUser, ExpireEscalations, ExpireGrants, UpsertCoreCatalog};
+use charter_commands::{
+    ChangeFormat, Command, EraseUser, ExpireEscalations, ExpireGrants, UpsertCoreCatalog,
+};
 use charter_engine::{CommandError, Request};
 use charter_events::{Timestamp, UserId};
 use charter_policy::UserStatus;
@@ -61,6 +63,9 @@ impl ControlPlane {
         }
         if let Err(error) = bring_catalog_up_to_date(self).await {
             tracing::warn!(error = %causes(&error), "the core catalog can't be updated now");
+        }
+        if let Err(error) = change_old_format(self).await {
+            tracing::warn!(error = %causes(&error), "the format of the log can't be changed now");
         }
         let is_leader = is_leader(inner).await;
         if is_leader {
@@ -220,6 +225,22 @@ pub(crate) async fn bring_catalog_up_to_date(control: &ControlPlane) -> Result<(
     if control.inner.catalog_due.load(Ordering::Relaxed) {
         control.submit(Request::by_system(UpsertCoreCatalog {})).await?;
         control.inner.catalog_due.store(false, Ordering::Relaxed);
+    }
+    Ok(())
+}
+
+/// Ends the format of old logs, unless a server of release 0.6.0 still has a lease. That release can't start on the log
+/// afterwards, so a command on the host, such as a backup before the upgrade, leaves the format as it is.
+pub(crate) async fn change_old_format(control: &ControlPlane) -> Result<(), CommandError> {
+    if !control.policy().has_old_format() || !control.inner.config.engine.answers_checks {
+        return Ok(());
+    }
+    match control.submit(Request::by_system(ChangeFormat {})).await {
+        Ok(_) => tracing::info!("the log has the new format, which releases up to 0.6.0 can't read"),
+        Err(CommandError::UpgradeInProgress { reason }) => {
+            tracing::debug!(reason, "the log keeps its old format for now");
+        }
+        Err(error) => return Err(error),
     }
     Ok(())
 }

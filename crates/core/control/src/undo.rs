@@ -4,9 +4,9 @@
 //! Must not decide whether a command can be undone. The commands do, at the head of the log like for everything else.
 
 use crate::{control::ControlPlane, replays::AsOfError};
-use charter_commands::{Code, NotUndoable, UNDO_EVENTS_MAX, Undo, Undoes};
+use charter_commands::{Code, NotUndoable, UNDO_EVENTS_MAX, Undo};
 use charter_engine::{CommandError, Receipt, Request, RequestMeta};
-use charter_events::{CorePermission, DecodeError, Event, Offset, Scope, StoredEvent};
+use charter_events::{Actor, CorePermission, DecodeError, Event, Offset, Scope, StoredEvent};
 use charter_policy::{AccessControl, AccessError, Caller, Policy};
 use charter_store::{READ_EVENTS_MAX, StoreError, as_of::AsOf};
 
@@ -23,6 +23,12 @@ pub struct UndoneCommand {
     pub last: Offset,
     /// The command that undid it.
     pub receipt: Receipt,
+}
+
+struct LoggedCommand {
+    first: Offset,
+    actor: Actor,
+    events: Vec<Event>,
 }
 
 /// What remains of a command after its undo.
@@ -73,8 +79,7 @@ pub enum UndoError {
 
 impl ControlPlane {
     /// Undoes the command that an event is part of, by the commands that reverse it. Every guard applies to each of
-    /// them, and either all are carried out or none. The recorded reason names the command that was undone, followed by
-    /// the caller's reason.
+    /// them, and either all are carried out or none.
     ///
     /// # Errors
     /// [`UndoError`].
@@ -85,10 +90,8 @@ impl ControlPlane {
         meta: RequestMeta,
     ) -> Result<UndoneCommand, UndoError> {
         self.require_undo_permission(&caller)?;
-        let (first, events) = self.command_at(offset).await?;
-        let reason = Undoes(first).to_reason(meta.reason.as_deref()).map_err(CommandError::from)?;
-        let meta = RequestMeta { reason: Some(reason), ..meta };
-        let mut undo = Undo::of(&self.state_before(first).await?, first, &events)?;
+        let LoggedCommand { first, actor, events } = self.command_at(offset).await?;
+        let mut undo = Undo::of(&self.state_before(first).await?, first, &actor, &events)?;
         let mut attempts = 1;
         loop {
             self.observe_new_events(&mut undo).await?;
@@ -109,8 +112,8 @@ impl ControlPlane {
     /// [`UndoError`], if the caller may not undo commands or the events can't be read.
     pub async fn left_by_undo(&self, caller: &Caller, offset: Offset) -> Result<LeftByUndo, UndoError> {
         self.require_undo_permission(caller)?;
-        let (first, events) = self.command_at(offset).await?;
-        let mut undo = Undo::of(&self.state_before(first).await?, first, &events)?;
+        let LoggedCommand { first, actor, events } = self.command_at(offset).await?;
+        let mut undo = Undo::of(&self.state_before(first).await?, first, &actor, &events)?;
         self.observe_new_events(&mut undo).await?;
         let withdrawals = events.iter().filter(|event| matches!(event, Event::EligibilityWithdrawn(_)));
         Ok(LeftByUndo {
@@ -164,8 +167,8 @@ impl ControlPlane {
         Ok(self.policy().at(self.now()).require(caller, CorePermission::AuditRead.key(), Scope::Global)?)
     }
 
-    /// Returns all events of the command that the event is part of, and the offset of its first one.
-    async fn command_at(&self, offset: Offset) -> Result<(Offset, Vec<Event>), UndoError> {
+    /// Returns the command that the event is part of.
+    async fn command_at(&self, offset: Offset) -> Result<LoggedCommand, UndoError> {
         let requested = AsOf::Offset(offset);
         if offset > self.head().offset {
             let _ = self.sync().await;
@@ -195,7 +198,7 @@ impl ControlPlane {
                 events.push(decode(stored)?);
             }
         }
-        Ok((first, events))
+        Ok(LoggedCommand { first, actor: event.command.actor, events })
     }
 
     /// Returns the state just before a command.

@@ -3,7 +3,7 @@
 use crate::{credential::CredentialCheck, preview::PreviewSlot};
 use charter_commands::{Command, goals::ItemResult, is_link_usable};
 use charter_events::{
-    CommandId, GroupId, Hash, ObjectId, Offset, Scope, Sealed, Timestamp, TokenId, UserId, Via,
+    CommandId, ExternalId, GroupId, Hash, ObjectId, Offset, Scope, Sealed, Timestamp, TokenId, UserId, Via,
 };
 use charter_policy::{Caller, Policy};
 use charter_store::{CredentialRow, SecretHash, SecretWrite};
@@ -18,6 +18,8 @@ pub struct RequestMeta {
     pub request_id: Option<String>,
     /// The reason that the caller gave; at most 1,024 bytes.
     pub reason: Option<String>,
+    /// The set of access control lists that the command applies.
+    pub applied_set: Option<ExternalId>,
     /// The caller's idempotency key (at most 255 bytes) and the hash of the whole request.
     pub idempotency: Option<(String, Hash)>,
     /// The version of the resource that the caller has seen. The command is refused when the resource changed since.
@@ -39,6 +41,7 @@ impl RequestMeta {
             via,
             request_id: None,
             reason: None,
+            applied_set: None,
             idempotency: None,
             if_match: None,
             credential: None,

@@ -123,7 +123,7 @@ impl EventBuilder<'_> {
         for number in 0..GROUPS {
             let slug = format!("group-{number}");
             let group = group_id(number);
-            events.push(GroupCreated { group, slug: parsed(&slug), name: ids::shown(&slug) }.into());
+            events.push(GroupCreated::new(group, parsed(&slug), ids::shown(&slug)).into());
             for user in (0..USERS).filter(|_| self.rng.percent(30)).collect::<Vec<_>>() {
                 events.push(GroupMemberAdded { group, user: user_id(user) }.into());
             }

@@ -261,8 +261,7 @@ impl RbacW {
         });
         let groups = (0..self.group_count()).map(|number| {
             let slug = format!("group-{number}");
-            GroupCreated { group: Self::group_id(number), slug: parsed(&slug), name: ids::shown(&slug) }
-                .into()
+            GroupCreated::new(Self::group_id(number), parsed(&slug), ids::shown(&slug)).into()
         });
         let members = (0..self.users).flat_map(|user| {
             self.groups_of(user).into_iter().map(move |group| {

@@ -193,7 +193,7 @@ impl History {
     /// Adds a group with members.
     #[must_use]
     pub fn group<'a>(self, slug: &str, members: impl IntoIterator<Item = &'a str>) -> Self {
-        let created = GroupCreated { group: ids::group(slug), slug: parsed(slug), name: ids::shown(slug) };
+        let created = GroupCreated::new(ids::group(slug), parsed(slug), ids::shown(slug));
         members.into_iter().fold(self.event(created), |history, user| history.joined(slug, user))
     }
 

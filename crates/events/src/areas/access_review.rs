@@ -219,15 +219,6 @@ payload! {
 
 payload! {
     /// What became of items without an answer when a review ended. The same command has the revocations.
-    ///
-    /// Once every item has an outcome, a further such event says that the access behind the ended and revoked items was
-    /// checked. Its `unanswered` are the items whose subject still has some of that access. Their `cause` is
-    /// `still_has`, followed by spaces and the sources: `grant:<id>`, `eligibility:<id>` or `group:<id>`. Without a
-    /// source, it is not known whether the access remains. For a group, `members:<count>` says how many members keep
-    /// access. A kept item whose role has gained permissions is listed with the cause `role_grew`.
-    ///
-    /// The check takes one event for every 200 items. One more event, which is empty, says that it covered the members
-    /// of groups, and used the roles as they were at the start. Releases up to 0.4.0 did neither.
     AccessReviewSettled {
         /// The review.
         review: AccessReviewId,
@@ -239,6 +230,56 @@ payload! {
         revoked: Vec<u32>,
         /// Those that stayed.
         unanswered: Vec<UnansweredItem>,
+    }
+}
+
+/// What gives a subject some of the access of an item.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
+#[serde(rename_all = "snake_case")]
+pub enum AccessSource {
+    /// An allow, which may begin later.
+    Grant(GrantId),
+    /// The right to escalate.
+    Eligibility(EligibilityId),
+    /// The user has joined the same group again.
+    Membership(GroupId),
+}
+
+impl std::fmt::Display for AccessSource {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        match self {
+            Self::Grant(id) => write!(f, "grant:{id}"),
+            Self::Eligibility(id) => write!(f, "eligibility:{id}"),
+            Self::Membership(id) => write!(f, "group:{id}"),
+        }
+    }
+}
+
+payload! {
+    /// An ended or revoked item whose access is not known to be gone.
+    ItemWithAccess {
+        /// Its number.
+        item: u32,
+        /// The first sources of the access. Without any, it is not known whether the access remains.
+        sources: Vec<AccessSource>,
+        /// For the item of a group: how many members keep some of the access. Null if they were not all checked.
+        members: Option<u32>,
+    }
+}
+
+payload! {
+    /// The close of a review checked who still has the access of its ended and revoked items, and which roles have
+    /// grown. A long list takes several events.
+    AccessReviewChecked {
+        /// The review.
+        review: AccessReviewId,
+        /// The number of this event in the review.
+        step: u32,
+        /// The items whose subject may still have some of their access.
+        still_has: Vec<ItemWithAccess>,
+        /// The numbers of the kept items whose role has gained permissions since the start.
+        role_grew: Vec<u32>,
     }
 }
 
@@ -276,6 +317,7 @@ impl super::AccessReviewEvent<'_> {
             Self::TermsSet(e) => e.review,
             Self::Reminded(e) => e.review,
             Self::Settled(e) => e.review,
+            Self::Checked(e) => e.review,
             Self::CeilingsListed(e) => e.review,
             Self::Closed(e) => e.review,
         }
@@ -290,6 +332,7 @@ impl super::AccessReviewEvent<'_> {
             Self::TermsSet(e) => e.step,
             Self::Reminded(e) => e.step,
             Self::Settled(e) => e.step,
+            Self::Checked(e) => e.step,
             Self::CeilingsListed(e) => e.step,
             Self::Closed(e) => e.step,
         }

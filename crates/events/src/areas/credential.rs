@@ -10,9 +10,6 @@ use crate::{
 
 payload! {
     /// A user's password was set, changed or removed.
-    ///
-    /// If the actor is the user, and another user caused their last `credential.sessions_ended`, the password may have
-    /// been set with a link from that other user.
     CredentialPasswordChanged {
         /// The user.
         user: UserId,
@@ -79,13 +76,28 @@ payload! {
 
 payload! {
     /// All sessions of a user that began before this event were ended, and all links that were sent to them before it.
-    ///
-    /// The event can mean more. For an active or invited person, its actor may have made a new link. For an account
-    /// that was already inactive, its actor has suspended the account too, unless the event directly follows a change
-    /// of the account's status, password, identity or factors. Two such events in a row, in one command, mean that the
-    /// user was offboarded.
     CredentialSessionsEnded {
         /// The user.
         user: UserId,
+    }
+}
+
+payload! {
+    /// A link was made with which a user can reset their password, or accept their invitation anew.
+    CredentialLinkMade {
+        /// The user.
+        user: UserId,
+        /// Whether the actor was shown the link. Otherwise the link was sent to the user by e-mail.
+        shown: bool,
+    }
+}
+
+payload! {
+    /// The last reset link of a user was used. A later event of the same command changes the password.
+    CredentialLinkUsed {
+        /// The user.
+        user: UserId,
+        /// Whether its maker had been shown the link, and so becomes a keeper of the account.
+        shown: bool,
     }
 }

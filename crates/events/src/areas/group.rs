@@ -1,20 +1,36 @@
 //! Groups: flat sets of users that grants can be issued to.
 
 use crate::{
-    ids::{GroupId, UserId},
+    SlugInHome,
+    ids::{GroupId, ObjectId, UserId},
     names::{DisplayName, ExternalId, Slug},
     registry::payload,
 };
+use serde::{Deserialize, Serialize};
 
 payload! {
     /// A group was created.
     GroupCreated {
         /// The id.
         group: GroupId,
-        /// The unique name for lookups.
+        /// The name for lookups, which is unique in the installation.
         slug: Slug,
         /// The display name.
         name: DisplayName,
+        /// The home that the group belongs to, for good. Absent: none.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        home: Option<ObjectId>,
+        /// The service of the integration that the group belongs to, for good. Absent: none.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        integration: Option<UserId>,
+    }
+}
+
+impl GroupCreated {
+    /// Returns the event for a group that belongs to the home in its slug, if any, and to no integration.
+    pub fn new(group: GroupId, slug: Slug, name: DisplayName) -> Self {
+        let home = SlugInHome::parse(slug.as_str()).map(|slug| slug.home);
+        Self { group, slug, name, home, integration: None }
     }
 }
 
@@ -77,13 +93,38 @@ payload! {
     }
 }
 
+/// Who the members of a built-in group are.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
+#[serde(rename_all = "snake_case")]
+pub enum BuiltInGroupKind {
+    /// All active people who belong to no integration.
+    AllPeople,
+    /// All active people who belong to the group's integration.
+    IntegrationUsers,
+}
+
 payload! {
-    /// A built-in group is used for the first time, by a later event of the same command. Its members are all active
-    /// people of the installation, or all active users of one integration: now and later, without an event for any.
+    /// A built-in group is used for the first time, by a later event of the same command. Its `kind` says who its
+    /// members are, now and later. No event adds or removes a member.
     GroupBuiltInCreated {
         /// The id.
         group: GroupId,
         /// The display name.
         name: DisplayName,
+        /// Who its members are.
+        kind: BuiltInGroupKind,
+        /// The service of the integration that the group belongs to. Absent: none.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        integration: Option<UserId>,
+    }
+}
+
+impl GroupBuiltInCreated {
+    /// Returns the event for [`GroupId::ALL_PEOPLE`], or for [`GroupId::all_users_of`] an integration.
+    pub fn new(group: GroupId, name: DisplayName) -> Self {
+        let integration = (group != GroupId::ALL_PEOPLE).then(|| group.service_of_all_users());
+        let kind = integration.map_or(BuiltInGroupKind::AllPeople, |_| BuiltInGroupKind::IntegrationUsers);
+        Self { group, name, kind, integration }
     }
 }

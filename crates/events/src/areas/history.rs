@@ -1,12 +1,9 @@
-//! Records of what a command is for. Each is the first event of its command, and changes no permission.
+//! Records of what a command is for. None of them changes a permission.
 
-use crate::{names::ExternalId, position::Offset, registry::payload};
+use crate::{ids::GrantId, names::ExternalId, position::Offset, registry::payload};
 
 payload! {
-    /// The other events of this command reverse an earlier command.
-    ///
-    /// An undo has this event only if the operator has allowed that. The reason of every undo begins with `undoes` and
-    /// the first offset of the reversed command, such as `undoes 12`.
+    /// The later events of this command reverse an earlier command.
     HistoryUndone {
         /// The first event of the earlier command.
         first: Offset,
@@ -16,10 +13,20 @@ payload! {
 }
 
 payload! {
-    /// The other events of this command apply a set of access control lists. The set manages the grants that they
+    /// The later events of this command apply a set of access control lists. The set manages the grants that they
     /// issue.
     HistorySetApplied {
         /// The name of the set.
         set: ExternalId,
+    }
+}
+
+payload! {
+    /// An undo has issued a grant in place of a grant that the undone command had ended.
+    HistoryGrantRestored {
+        /// The new grant, which an earlier event of this command has issued.
+        grant: GrantId,
+        /// The grant that had ended.
+        restores: GrantId,
     }
 }

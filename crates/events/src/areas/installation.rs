@@ -10,3 +10,8 @@ payload! {
         name: DisplayName,
     }
 }
+
+payload! {
+    /// From this event on, each fact has an event or a member of its own. Earlier events are in the format of old logs.
+    FormatChanged {}
+}

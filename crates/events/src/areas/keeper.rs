@@ -11,3 +11,13 @@ payload! {
         keeper: UserId,
     }
 }
+
+payload! {
+    /// A keeper opened an account with a limited token, or without a fresh proof. They are not trusted for it.
+    KeeperDistrusted {
+        /// The account.
+        user: UserId,
+        /// The keeper.
+        keeper: UserId,
+    }
+}

@@ -5,8 +5,9 @@
 //! An area under `features` changes no access, so consumers match all of those in one arm, [`Area::Feature`].
 //! Escalation is potential access, and belongs to the core.
 //!
-//! A released version is frozen, except that it may gain an optional member. Any other change needs a new version: the
-//! old struct stays, with a `From` to the current one, and `upcast` names it here. It is converted when it is read.
+//! A released version never changes. A new member makes a new version: the old struct moves to `old_versions.rs`, with
+//! a `From` to the current one, and `upcast` names it here. A new version is held back during a rolling upgrade. So a
+//! new fact about a grant or a membership is a separate event, and access can still be taken away during an upgrade.
 
 mod access_request;
 mod access_review;
@@ -15,6 +16,7 @@ mod app;
 mod catalog;
 mod ceiling;
 mod credential;
+mod customer;
 mod escalation;
 mod factor;
 mod grant;
@@ -26,14 +28,15 @@ mod integration;
 mod keeper;
 mod module;
 mod object;
+pub(crate) mod old_versions;
 mod operations;
 mod role;
 mod user;
 
 pub use access_request::LapseCause;
 pub use access_review::{
-    ReviewItem, ReviewedAccess, ReviewedEligibility, ReviewedGrant, ReviewedMembership, SinceLastReview,
-    UnansweredItem,
+    AccessSource, ItemWithAccess, ReviewItem, ReviewedAccess, ReviewedEligibility, ReviewedGrant,
+    ReviewedMembership, SinceLastReview, UnansweredItem,
 };
 pub use agent::{AgentCertificate, AgentConnection, AgentRuntime, BootstrapToken, JobOrder, JobOutcome};
 pub use app::{AppClass, AppSwitch};
@@ -41,17 +44,20 @@ pub use catalog::{AliasDefinition, ObjectTypeDefinition, PermissionDefinition};
 pub use escalation::{Eligibility, EscalationRequest, EscalationRules};
 pub use factor::FactorKind;
 pub use grant::EndedBy;
+pub use group::BuiltInGroupKind;
 pub use integration::{Grantee, IntegrationCounts, IntegrationResource, IntegrationRow, WithheldAccess};
 pub use module::{ModuleHost, ModuleRelease};
 pub use operations::KeyPurpose;
 pub use role::SeededRole;
 
 use crate::registry::{DecodeError, EventType, areas, from_json, registry};
+use old_versions::{BackupRestoredV1, GroupBuiltInCreatedV1, GroupCreatedV1};
 
 areas! {
     core {
         Installation(InstallationEvent) in installation {
             Created = "installation.created" v 1 InstallationCreated;
+            FormatChanged = "installation.format_changed" v 1 FormatChanged;
         }
         Catalog(CatalogEvent) in catalog {
             PermissionsRegistered = "catalog.permissions_registered" v 1 PermissionsRegistered;
@@ -68,14 +74,14 @@ areas! {
             Deleted = "role.deleted" v 1 RoleDeleted;
         }
         Group(GroupEvent) in group {
-            Created = "group.created" v 1 GroupCreated;
+            Created = "group.created" v 2 GroupCreated, upcast { 1 => GroupCreatedV1 };
             Renamed = "group.renamed" v 1 GroupRenamed;
             SlugChanged = "group.slug_changed" v 1 GroupSlugChanged;
             ExternalIdChanged = "group.external_id_changed" v 1 GroupExternalIdChanged;
             MemberAdded = "group.member_added" v 1 GroupMemberAdded;
             MemberRemoved = "group.member_removed" v 1 GroupMemberRemoved;
             Deleted = "group.deleted" v 1 GroupDeleted;
-            BuiltInCreated = "group.built_in_created" v 1 GroupBuiltInCreated;
+            BuiltInCreated = "group.built_in_created" v 2 GroupBuiltInCreated, upcast { 1 => GroupBuiltInCreatedV1 };
         }
         Grant(GrantEvent) in grant {
             Issued = "grant.issued" v 1 GrantIssued;
@@ -101,6 +107,9 @@ areas! {
             DeletionScheduled = "user.deletion_scheduled" v 1 UserDeletionScheduled;
             DeletionCancelled = "user.deletion_cancelled" v 1 UserDeletionCancelled;
             Erased = "user.erased" v 1 UserErased;
+            SuspendedAgain = "user.suspended_again" v 1 UserSuspendedAgain;
+            Offboarded = "user.offboarded" v 1 UserOffboarded;
+            HandedOver = "user.handed_over" v 1 UserHandedOver;
         }
         Credential(CredentialEvent) in credential {
             PasswordChanged = "credential.password_changed" v 1 CredentialPasswordChanged;
@@ -110,18 +119,21 @@ areas! {
             TokenRevoked = "credential.token_revoked" v 1 CredentialTokenRevoked;
             SessionEnded = "credential.session_ended" v 1 CredentialSessionEnded;
             SessionsEnded = "credential.sessions_ended" v 1 CredentialSessionsEnded;
+            LinkMade = "credential.link_made" v 1 CredentialLinkMade;
+            LinkUsed = "credential.link_used" v 1 CredentialLinkUsed;
         }
         Operations(OperationsEvent) in operations {
             ProjectionRebuilt = "operations.projection_rebuilt" v 1 ProjectionRebuilt;
             ProjectionSkipped = "operations.projection_skipped" v 1 ProjectionSkipped;
             BackupTaken = "operations.backup_taken" v 1 BackupTaken;
-            BackupRestored = "operations.backup_restored" v 1 BackupRestored;
+            BackupRestored = "operations.backup_restored" v 2 BackupRestored, upcast { 1 => BackupRestoredV1 };
             ClockCorrected = "operations.clock_corrected" v 1 ClockCorrected;
             KeyRotated = "operations.key_rotated" v 1 KeyRotated;
         }
         History(HistoryEvent) in history {
             Undone = "history.undone" v 1 HistoryUndone;
             SetApplied = "history.set_applied" v 1 HistorySetApplied;
+            GrantRestored = "history.grant_restored" v 1 HistoryGrantRestored;
         }
         Ceiling(CeilingEvent) in ceiling {
             Set = "ceiling.set" v 1 CeilingSet;
@@ -218,6 +230,7 @@ areas! {
             CeilingsListed = "access_review.ceilings_listed" v 1 AccessReviewCeilingsListed;
             Reminded = "access_review.reminded" v 1 AccessReviewReminded;
             Settled = "access_review.settled" v 1 AccessReviewSettled;
+            Checked = "access_review.checked" v 1 AccessReviewChecked;
             Closed = "access_review.closed" v 1 AccessReviewClosed;
         }
         Home(HomeEvent) in home {
@@ -226,6 +239,11 @@ areas! {
         }
         Keeper(KeeperEvent) in keeper {
             Replaced = "keeper.replaced" v 1 KeeperReplaced;
+            Distrusted = "keeper.distrusted" v 1 KeeperDistrusted;
+        }
+        Customer(CustomerEvent) in customer {
+            Created = "customer.created" v 1 CustomerCreated;
+            Ended = "customer.ended" v 1 CustomerEnded;
         }
     }
 }

@@ -58,8 +58,6 @@ payload! {
 
 payload! {
     /// A backup was restored into an empty store, with the later events that a hash has proved.
-    ///
-    /// If its command's `via` is `import`, the restore lost nothing. Otherwise events before it may be lost.
     BackupRestored {
         /// The last event that was restored.
         head: Offset,
@@ -67,6 +65,8 @@ payload! {
         hash: Hash,
         /// SHA-256 of the backup file.
         digest: Hash,
+        /// Whether the restore took over the whole log of the old store. Otherwise later events may be lost.
+        complete: bool,
     }
 }
 

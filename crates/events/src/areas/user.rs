@@ -33,10 +33,6 @@ payload! {
 
 payload! {
     /// A user's names, address or kind changed.
-    ///
-    /// If `changed` is empty and the kind stays, the actor has just opened the account with a limited token or without
-    /// a fresh proof. If another user sets `email` and `identity` together while the account has no password, token or
-    /// factor, the account was handed over.
     UserProfileChanged {
         /// The user.
         user: UserId,
@@ -92,10 +88,54 @@ payload! {
     }
 }
 
+payload! {
+    /// The actor suspended an account that was already inactive, so a directory can no longer reactivate it.
+    UserSuspendedAgain {
+        /// The user.
+        user: UserId,
+    }
+}
+
+payload! {
+    /// A user was offboarded, and counts as having left until they are active again. Other events of the same command
+    /// end their account and their access.
+    UserOffboarded {
+        /// The user.
+        user: UserId,
+    }
+}
+
+payload! {
+    /// An account was taken from all its keepers. Later events of the same command end its credentials, and set its
+    /// address and identity again.
+    UserHandedOver {
+        /// The user.
+        user: UserId,
+    }
+}
+
 impl UserProfileChanged {
-    /// Whether this one event sets both the address and the identity, as every handover does. An ordinary edit of both
-    /// writes two events, but wrote only one up to release 0.4.0.
+    /// Whether this one event sets both the address and the identity.
     pub fn sets_address_and_identity(&self) -> bool {
         self.changed.contains(&ProfileField::Email) && self.changed.contains(&ProfileField::Identity)
+    }
+}
+
+impl super::UserEvent<'_> {
+    /// Returns the user that the event is about.
+    pub const fn user(self) -> UserId {
+        match self {
+            Self::Invited(e) => e.user,
+            Self::Registered(e) => e.user,
+            Self::ProfileChanged(e) => e.user,
+            Self::Suspended(e) => e.user,
+            Self::Reactivated(e) => e.user,
+            Self::DeletionScheduled(e) => e.user,
+            Self::DeletionCancelled(e) => e.user,
+            Self::Erased(e) => e.user,
+            Self::SuspendedAgain(e) => e.user,
+            Self::Offboarded(e) => e.user,
+            Self::HandedOver(e) => e.user,
+        }
     }
 }

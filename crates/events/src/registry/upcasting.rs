@@ -1,6 +1,4 @@
 //! Tests of upcasting, with a registry of their own: one type has one older version, another has two.
-//!
-//! The product's registry has no second version yet.
 
 use super::{DecodeError, EventType, from_json};
 use crate::{access::RoleScope, ids::RoleId, key::Pattern, names::Slug};

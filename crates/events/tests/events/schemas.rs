@@ -163,6 +163,9 @@ fn type_names_are_unique_and_have_area_and_past_tense() {
         "ceilings_listed",
         "token_kept",
         "access_withheld",
+        "handed_over",
+        "link_made",
+        "suspended_again",
         "undone",
         "withdrawn",
     ];

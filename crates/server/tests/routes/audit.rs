@@ -81,7 +81,7 @@ async fn entries_are_filtered_and_newest_first() {
         ("?q=core.user.read&type=grant", vec!["grant.issued"]),
         ("?q=nowhere", vec![]),
         ("?actor=module:minecraft", vec![]),
-        ("?actor=system&type=installation", vec!["installation.created"]),
+        ("?actor=system&type=installation", vec!["installation.format_changed", "installation.created"]),
         ("?to=1", vec!["installation.created"]),
         ("?to=1999-01-01T00:00:00Z", vec![]),
     ] {

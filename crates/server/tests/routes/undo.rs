@@ -34,16 +34,16 @@ async fn undo_of_revocation_restores_grant_and_is_recorded() {
     let call = api.call("POST", "/history/undo").by(&api.admin).header("x-reason", "it was the wrong one");
     let reply = call.json(&json!({"offset": at})).send().await.ok(200);
     assert_eq!((&reply.body["undone_first"], &reply.body["undone_last"]), (&json!(at), &json!(at)));
-    assert_eq!((&reply.body["first"], &reply.body["last"]), (&json!(at + 1), &json!(at + 1)));
-    assert_eq!(reply.header("policy-version"), (at + 1).to_string());
+    assert_eq!((&reply.body["first"], &reply.body["last"]), (&json!(at + 1), &json!(at + 3)));
+    assert_eq!(reply.header("policy-version"), (at + 3).to_string());
     assert!(may_restart(&api).await);
     let event = last_event(&api).await;
-    assert_eq!(event["type"], "grant.issued");
-    assert_eq!(event["reason"], format!("undoes {at}: it was the wrong one"));
+    assert_eq!(event["type"], "history.grant_restored");
+    assert_eq!(event["reason"], "it was the wrong one");
     // An undo can be undone like any other command.
     api.admin("POST", "/history/undo", json!({"offset": at + 1})).await.ok(200);
     assert!(!may_restart(&api).await);
-    assert_eq!(last_event(&api).await["reason"], format!("undoes {}", at + 1));
+    assert_eq!(last_event(&api).await["type"], "grant.revoked");
 }
 
 #[tokio::test]
@@ -126,22 +126,6 @@ async fn undo_of_change_that_was_made_again_later_is_refused() {
 }
 
 #[tokio::test]
-async fn reason_that_looks_like_an_undo_is_refused() {
-    let (api, _) = with_revoked_grant().await;
-    let head = api.head();
-    let send = |slug: &str, reason: &str| {
-        let call = api.call("POST", "/groups").by(&api.admin).header("x-reason", reason);
-        call.json(&json!({"slug": slug, "name": "Ops"})).send()
-    };
-    for forged in ["undoes 7", "undoes 7: it was wrong", "Undoes  7"] {
-        send("ops", forged).await.refused(400, "invalid_header");
-    }
-    api.unchanged_since(head);
-    send("ops", "undoes what Bob did").await.ok(201);
-    send("more", "it undoes 7").await.ok(201);
-}
-
-#[tokio::test]
 async fn undo_needs_the_permissions_of_the_reversing_command() {
     let (api, at) = with_revoked_grant().await;
     let carol = api.user("carol").await;
@@ -197,8 +181,10 @@ async fn preview_of_undo_shows_effect_or_refusal() {
     let preview_body =
         |offset: u64| json!({"method": "POST", "path": "/api/v1/history/undo", "body": {"offset": offset}});
     let previewed = api.admin("POST", "/commands/preview", preview_body(at)).await.ok(200);
-    assert_eq!(previewed.body["events"][0]["type"], "grant.issued");
-    assert_eq!(previewed.body["events"].as_array().unwrap().len(), 1, "{}", previewed.text);
+    assert_eq!(
+        previewed.texts("events", "type"),
+        ["history.undone", "grant.issued", "history.grant_restored"]
+    );
     let change = &previewed.body["changes"][0];
     assert_eq!((&change["user"]["username"], &change["permission"]), (&json!("bob"), &json!(KEY)));
     let refusal = api.admin("POST", "/commands/preview", preview_body(1)).await.refused(409, "not_undoable");

@@ -140,10 +140,10 @@ POST /users/bob/handover {"password": "another good one"}
 "#;
     for (request, is_handover) in requests.trim().lines().zip([false, true]) {
         assert_offers_agree(&api, &api.admin, request).await;
-        let page = api.admin("GET", "/audit?type=user.profile_changed", Value::Null).await.ok(200).body;
-        let entry = &page["items"][0];
+        let page = api.admin("GET", "/audit/commands?limit=1", Value::Null).await.ok(200).body;
+        let entry = &page["items"][0]["main"];
         assert_eq!(entry["new"]["handover"] == true, is_handover);
         assert_eq!(entry["new"]["summary"] == "handed over the account", is_handover);
-        assert_eq!(entry["undoable"], !is_handover);
+        assert_eq!(page["items"][0]["undoable"], !is_handover);
     }
 }

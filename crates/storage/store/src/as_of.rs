@@ -7,7 +7,7 @@ use crate::{
     limits::READ_EVENTS_MAX,
     log::LogStore,
 };
-use charter_events::{ClockCorrected, Event, Head, Offset, StoredEvent, Timestamp, Via};
+use charter_events::{ClockCorrected, Event, Head, Offset, StoredEvent, Timestamp};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 use std::{fmt, str::FromStr};
@@ -139,12 +139,9 @@ pub async fn resolve_version(
     Ok(ResolvedVersion { head, now: time.unwrap_or(head.recorded_at) })
 }
 
-/// The `via` of a restore that has taken over the old store's whole log.
-pub const COMPLETE_RESTORE: Via = Via::Import;
-
 /// Whether an event records a restore that may have lost events.
 pub fn follows_lost_time(event: &StoredEvent) -> bool {
-    event.command.via != COMPLETE_RESTORE && matches!(event.decode(), Ok(Event::BackupRestored(_)))
+    matches!(event.decode(), Ok(Event::BackupRestored(restored)) if !restored.complete)
 }
 
 /// Returns the time that the restore at an offset has left unknown; `None` if the restore was complete.

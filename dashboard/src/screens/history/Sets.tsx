@@ -138,6 +138,9 @@ function OneSet({ events }: { events: AuditEntry[] }) {
   // The last event of an apply stands for it, as on the command line.
   const applies = events.filter((entry, index) => entry.command_id !== events[index - 1]?.command_id);
   const undoable = new Set(events.filter((entry) => entry.undoable).map((entry) => entry.command_id));
+  // The event that names the set is no change.
+  const marked = new Set(events.filter((entry) => entry.type === "history.set_applied").map((it) => it.command_id));
+  const countChanges = (entry: AuditEntry) => entry.command_index + (marked.has(entry.command_id) ? 0 : 1);
   return (
     <>
       <Section title={t("Changed since the last apply")}>
@@ -153,7 +156,7 @@ function OneSet({ events }: { events: AuditEntry[] }) {
           columns={[
             { head: t("When"), cell: (entry) => exactTime(entry.recorded_at) },
             { head: t("Made by"), cell: (entry) => entry.actor.user && userName(entry.actor.user) },
-            { head: t("Changes"), cell: (entry) => entry.command_index + 1 },
+            { head: t("Changes"), cell: countChanges },
             { head: t("Reason"), cell: (entry) => entry.given_reason },
             {
               head: t("Actions"),

@@ -1,4 +1,4 @@
-// The saved plans of `charter acl`, and the reason by which the log knows their applies.
+// The saved plans of `charter acl`, and the search that finds their applies.
 
 import type { Schema } from "../../api/types";
 

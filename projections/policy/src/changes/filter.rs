@@ -10,7 +10,7 @@ use crate::{
 use charter_events::{
     Area, CatalogEvent, CeilingEvent, ContainerTypesRegistered, Content, Event, GrantEvent, GrantId,
     GrantIssued, GroupEvent, GroupId, ObjectEvent, ObjectId, ObjectType, OperationsEvent, Pattern,
-    PermissionKey, RoleEvent, Scope, Timestamp, UserEvent, UserId,
+    PermissionKey, RoleEvent, Scope, Timestamp, UserId,
 };
 use std::sync::Arc;
 
@@ -88,7 +88,7 @@ impl AccessFilter {
         match event.area() {
             Area::Catalog(CatalogEvent::PermissionsRegistered(_)) => true,
             Area::Object(ObjectEvent::Created(e)) => self.object() == Some(e.object),
-            Area::User(event) => self.user == Some(user_of(event)),
+            Area::User(event) => self.user == Some(event.user()),
             _ => false,
         }
     }
@@ -148,7 +148,7 @@ impl<'p> Resolved<'p> {
             }
             Area::Object(ObjectEvent::InheritanceChanged(e)) => self.is_related_to(Scope::Object(e.object)),
             Area::Object(ObjectEvent::Deleted(e)) => self.is_related_to(Scope::Object(e.object)),
-            Area::User(event) => self.filter.user.is_none_or(|user| user == user_of(event)),
+            Area::User(event) => self.filter.user.is_none_or(|user| user == event.user()),
             Area::Ceiling(CeilingEvent::Set(e)) => self.is_related_to(e.scope),
             Area::Ceiling(CeilingEvent::Removed(e)) => {
                 self.policy.ceilings.get(e.ceiling).is_some_and(|ceiling| self.is_reached_from(ceiling.scope))
@@ -350,18 +350,5 @@ pub(crate) const fn grant_of(event: GrantEvent<'_>) -> GrantId {
         GrantEvent::Ended(e) => e.grant,
         GrantEvent::Expired(e) => e.grant,
         GrantEvent::KeysRemoved(e) => e.grant,
-    }
-}
-
-pub(crate) const fn user_of(event: UserEvent<'_>) -> UserId {
-    match event {
-        UserEvent::Invited(e) => e.user,
-        UserEvent::Registered(e) => e.user,
-        UserEvent::ProfileChanged(e) => e.user,
-        UserEvent::Suspended(e) => e.user,
-        UserEvent::Reactivated(e) => e.user,
-        UserEvent::DeletionScheduled(e) => e.user,
-        UserEvent::DeletionCancelled(e) => e.user,
-        UserEvent::Erased(e) => e.user,
     }
 }

@@ -1,7 +1,7 @@
 //! Finds the regions in which the decisions of two consecutive states may differ. A region may be too large, which only
 //! costs evaluations. It must never be too small.
 
-use super::filter::{AccessFilter, Resolved, find_grant, grant_of, user_of};
+use super::filter::{AccessFilter, Resolved, find_grant, grant_of};
 use crate::{
     Policy,
     containers::index::{ContentIx, ObjectIx, RoleOrKeys, SubjectIx, UserIx, UserOrGroup},
@@ -134,7 +134,7 @@ impl Search<'_> {
             }
             Area::Group(GroupEvent::MemberAdded(e)) => self.note_membership(e.group, e.user),
             Area::Group(GroupEvent::MemberRemoved(e)) => self.note_membership(e.group, e.user),
-            Area::User(event) => self.note_account(user_of(event)),
+            Area::User(event) => self.note_account(event.user()),
             Area::Object(ObjectEvent::Created(e)) => self.add_object(e.object),
             Area::Object(ObjectEvent::Moved(e)) => self.add_object(e.object),
             Area::Object(ObjectEvent::InheritanceChanged(e)) => self.add_object(e.object),

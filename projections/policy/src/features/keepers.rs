@@ -1,9 +1,9 @@
-//! What the acceptance of an account means for audits, exports and undo. The keepers themselves are stored with each
+//! What the events about keepers mean for audits, exports and undo. The keepers themselves are stored with each
 //! user, and `fold/keepers.rs` changes them.
 
 use super::{Activity, AuditDetails, FoldContext, Operation, Target, UndoAdvice, feature::Feature};
 use crate::{FoldError, Policy, digest::writer::DigestWriter};
-use charter_events::KeeperEvent;
+use charter_events::{KeeperEvent, UserId};
 use serde::{Deserialize, Serialize};
 
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
@@ -18,21 +18,36 @@ impl Feature for Keepers {
 
     fn digest(&self, _: &mut DigestWriter) {}
 
-    fn audit_details(_: &Policy, KeeperEvent::Replaced(e): KeeperEvent<'_>) -> AuditDetails {
-        let details = AuditDetails::of("accepted the account from a former administrator".to_owned());
-        AuditDetails { user: Some(e.user), ..details }
-            .optional_old_value("keeper", Some(e.keeper.to_string()))
+    fn audit_details(_: &Policy, event: KeeperEvent<'_>) -> AuditDetails {
+        let details = match event {
+            KeeperEvent::Replaced(e) => {
+                AuditDetails::of("accepted the account from a former administrator".to_owned())
+                    .optional_old_value("keeper", Some(e.keeper.to_string()))
+            }
+            KeeperEvent::Distrusted(_) => {
+                AuditDetails::of("opened the account with a limited token or without step-up".to_owned())
+                    .new_value("untrusted_keeper", true)
+            }
+        };
+        AuditDetails { user: Some(account_of(event)), ..details }
     }
 
-    fn operation(_: &Policy, KeeperEvent::Replaced(e): KeeperEvent<'_>) -> Operation {
-        let target = Target::Entity { kind: "user", id: e.user.to_string(), name: None };
+    fn operation(_: &Policy, event: KeeperEvent<'_>) -> Operation {
+        let target = Target::Entity { kind: "user", id: account_of(event).to_string(), name: None };
         Operation { activity: Activity::Update, target }
     }
 
-    fn undo_advice(_: KeeperEvent<'_>) -> Option<UndoAdvice> {
-        Some(UndoAdvice {
+    fn undo_advice(event: KeeperEvent<'_>) -> Option<UndoAdvice> {
+        matches!(event, KeeperEvent::Replaced(_)).then_some(UndoAdvice {
             code: "acceptance",
             text: "accepting an account can't be undone: if you doubt who uses the account, hand it over",
         })
+    }
+}
+
+const fn account_of(event: KeeperEvent<'_>) -> UserId {
+    match event {
+        KeeperEvent::Replaced(e) => e.user,
+        KeeperEvent::Distrusted(e) => e.user,
     }
 }

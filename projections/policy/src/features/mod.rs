@@ -8,6 +8,7 @@ pub mod access_requests;
 pub mod access_reviews;
 pub mod agents;
 pub mod apps;
+mod customers;
 mod description;
 pub mod factors;
 mod feature;
@@ -16,9 +17,9 @@ pub mod integrations;
 mod keepers;
 pub mod modules;
 
+pub use customers::{CUSTOMER_CEILING, CUSTOMER_MEMBERS};
 pub use description::{Activity, AuditDetails, Operation, Target, UndoAdvice};
 pub(crate) use feature::FoldContext;
-pub use homes::{CUSTOMER_CEILING, CUSTOMER_MEMBERS};
 
 use crate::{FoldError, Policy, digest::writer::DigestWriter};
 use charter_events::FeatureEvent;
@@ -35,4 +36,5 @@ features! {
     AccessReview => access_reviews::AccessReviews;
     Home => homes::Homes;
     Keeper => keepers::Keepers;
+    Customer => customers::Customers;
 }

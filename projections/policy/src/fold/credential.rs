@@ -11,7 +11,6 @@ impl Fold<'_> {
     pub(super) fn password_changed(&mut self, e: &CredentialPasswordChanged) -> FoldResult {
         let ix = self.unerased_user(e.user)?;
         self.note_password(ix, e.has_password);
-        self.note_changed_way_in(ix);
         self.update_user(ix, |facts| facts.has_password = e.has_password);
         Ok(())
     }
@@ -73,7 +72,6 @@ impl Fold<'_> {
         let user = self.user(e.user)?;
         let offset = self.meta.offset;
         self.note_end_of_links(user);
-        self.note_repeated_suspension(user);
         if let Some(Some(facts)) = self.policy.users.facts.get_mut(user.as_usize()) {
             facts.sessions_ended = Some(offset);
         }

@@ -1,4 +1,4 @@
-//! Derives the keepers of each account from who caused its events, so the logs of earlier releases have keepers too.
+//! Derives the keepers of each account from who caused its events, and from its links and handovers.
 
 use super::{Fold, FoldResult};
 use crate::{
@@ -6,7 +6,9 @@ use crate::{
     containers::index::UserIx,
     state::keepers::{Keeper, Openers, Opening},
 };
-use charter_events::{Actor, KeeperEvent, ProfileField, UserKind, UserProfileChanged};
+use charter_events::{
+    Actor, CredentialLinkUsed, KeeperEvent, ProfileField, UserId, UserKind, UserProfileChanged,
+};
 
 impl Fold<'_> {
     /// The creator of a person chooses their address. A new service has no way in until it gets a token.
@@ -41,19 +43,6 @@ impl Fold<'_> {
 
     pub(super) fn note_profile(&mut self, user: UserIx, change: &UserProfileChanged) {
         let other = self.actor_other_than(user);
-        if self.policy.marks_unvouched_opening(change) {
-            self.change_openers(user, |openers| openers.add_keeper(other, Opening::Unvouched));
-        }
-        if self.policy.is_handover_by(&self.meta.actor, change) {
-            self.change_openers(user, |openers| {
-                *openers = Openers {
-                    creator: openers.creator,
-                    external_id: openers.external_id,
-                    ..Openers::default()
-                }
-            });
-            self.policy.escalations.unlink_user(change.user);
-        }
         let was_service = self.policy.users.get(user).is_some_and(|facts| facts.kind == UserKind::Service);
         let sets_identity = change.changed.contains(&ProfileField::Identity);
         let sets_address = change.changed.contains(&ProfileField::Email);
@@ -82,24 +71,38 @@ impl Fold<'_> {
         });
     }
 
-    pub(super) fn keeper_event(&mut self, KeeperEvent::Replaced(e): KeeperEvent<'_>) -> FoldResult {
-        let user = self.unerased_user(e.user)?;
-        let former_keeper = self.user(e.keeper)?;
-        let successor = self.actor_other_than(user);
+    pub(super) fn user_handed_over(&mut self, id: UserId) -> FoldResult {
+        let user = self.unerased_user(id)?;
         self.change_openers(user, |openers| {
-            openers.remove_keeper(former_keeper);
-            openers.add_keeper(successor, Opening::Creation);
+            *openers =
+                Openers { creator: openers.creator, external_id: openers.external_id, ..Openers::default() }
         });
+        self.policy.escalations.unlink_user(id);
         Ok(())
     }
 
-    /// The log does not show whether users chose their password with a link. So a command that used no shown link ends
-    /// the pending links first.
+    pub(super) fn keeper_event(&mut self, event: KeeperEvent<'_>) -> FoldResult {
+        match event {
+            KeeperEvent::Replaced(e) => {
+                let user = self.unerased_user(e.user)?;
+                let former_keeper = self.user(e.keeper)?;
+                let successor = self.actor_other_than(user);
+                self.change_openers(user, |openers| {
+                    openers.remove_keeper(former_keeper);
+                    openers.add_keeper(successor, Opening::Creation);
+                });
+            }
+            KeeperEvent::Distrusted(e) => {
+                let user = self.unerased_user(e.user)?;
+                let keeper = self.user(e.keeper)?;
+                self.change_openers(user, |openers| openers.add_keeper(Some(keeper), Opening::Unvouched));
+            }
+        }
+        Ok(())
+    }
+
     pub(super) fn note_password(&mut self, user: UserIx, has_password: bool) {
         let setter = self.actor_other_than(user).filter(|_| has_password);
-        if has_password && setter.is_none() {
-            self.note_used_link(user);
-        }
         let opening = self.opening_of(setter, self.continues_creation(user));
         self.change_openers(user, |openers| {
             openers.is_unused &= !has_password;
@@ -108,14 +111,26 @@ impl Fold<'_> {
         });
     }
 
-    /// The end of all sessions also ends all links, and is how the log shows that a new link is made.
     pub(super) fn note_end_of_links(&mut self, user: UserIx) {
-        let status = self.policy.users.get(user).map(|facts| facts.status);
-        let may_get_link = matches!(status, Some(UserStatus::Active | UserStatus::Invited));
-        let other = self.actor_other_than(user).filter(|_| may_get_link);
-        let opening =
-            self.opening_of(other, status == Some(UserStatus::Invited) || self.continues_creation(user));
-        self.change_openers(user, |openers| openers.link = other.map(|user| Keeper { user, opening }));
+        self.change_openers(user, |openers| openers.link = None);
+    }
+
+    pub(super) fn link_made(&mut self, id: UserId) -> FoldResult {
+        let user = self.unerased_user(id)?;
+        let is_invited = self.policy.users.get(user).is_some_and(|facts| facts.status == UserStatus::Invited);
+        let maker = self.actor_other_than(user);
+        let opening = self.opening_of(maker, is_invited || self.continues_creation(user));
+        self.change_openers(user, |openers| openers.link = maker.map(|user| Keeper { user, opening }));
+        Ok(())
+    }
+
+    /// A reset link that was sent by e-mail gives its maker no way in.
+    pub(super) fn link_used(&mut self, e: &CredentialLinkUsed) -> FoldResult {
+        let user = self.unerased_user(e.user)?;
+        if e.shown {
+            self.note_used_link(user);
+        }
+        Ok(())
     }
 
     /// A token that is issued while the account has another user's password counts as issued by that user.

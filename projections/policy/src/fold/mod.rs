@@ -21,15 +21,16 @@ mod suspensions;
 mod user;
 
 use crate::{
-    ClockCorrection, FoldError, Policy,
+    ClockCorrection, FoldError, Policy, Purpose,
     containers::index::{GroupIx, KeyIx, ObjectIx, RoleIx, UserIx},
     features::FoldContext,
+    old_logs,
 };
 use charter_events::{
-    Area, CatalogEvent, CeilingEvent, ClockCorrected, CredentialEvent, Event, EventMeta, FactorEvent,
-    FeatureEvent, GrantEvent, GroupEvent, GroupId, InstallationCreated, InstallationEvent, IntegrationEvent,
-    ObjectEvent, ObjectId, OperationsEvent, PermissionKey, ProjectionSkipped, RoleEvent, RoleId, UserEvent,
-    UserId,
+    Area, CatalogEvent, CeilingEvent, ClockCorrected, CredentialEvent, Event, EventMeta, FeatureEvent,
+    GrantEvent, GroupEvent, GroupId, HistoryEvent, HistoryGrantRestored, InstallationCreated,
+    InstallationEvent, IntegrationEvent, ObjectEvent, ObjectId, OperationsEvent, PermissionKey,
+    ProjectionSkipped, RoleEvent, RoleId, UserEvent, UserId,
 };
 use std::sync::Arc;
 
@@ -52,7 +53,12 @@ impl Policy {
         if self.version.plus(1) != Some(meta.offset) {
             return Err(FoldError::Gap { after: self.version, got: meta.offset });
         }
-        Fold { policy: self, meta, event: event.type_name() }.fold(event)?;
+        let mut fold = Fold { policy: self, meta, event: event.type_name() };
+        if fold.policy.has_old_format() {
+            fold.fold_with_signs(event)?;
+        } else {
+            fold.fold(event)?;
+        }
         self.version = meta.offset;
         self.recorded_at = meta.recorded_at;
         Ok(())
@@ -60,7 +66,22 @@ impl Policy {
 }
 
 impl Fold<'_> {
-    fn fold(mut self, event: &Event) -> FoldResult {
+    /// Applies an event of an old log, and the facts for which the event is a sign. Each fact takes the place that its
+    /// own event has in a command today.
+    fn fold_with_signs(&mut self, event: &Event) -> FoldResult {
+        let fact = old_logs::fact_about_account(self.policy, self.meta, event);
+        let home = old_logs::home_of_unrecorded_customer(self.policy, event);
+        old_logs::note_traces(self.policy, self.meta, event);
+        let is_first = matches!(fact, Some(Event::UserHandedOver(_) | Event::CredentialLinkUsed(_)));
+        let in_order = if is_first { [fact.as_ref(), Some(event)] } else { [Some(event), fact.as_ref()] };
+        in_order.into_iter().flatten().try_for_each(|event| self.fold(event))?;
+        match home.and_then(|home| self.policy.change_of_customer(home)) {
+            Some(change) => self.fold(&change),
+            None => Ok(()),
+        }
+    }
+
+    fn fold(&mut self, event: &Event) -> FoldResult {
         self.note_derived_from_escalations(event);
         self.policy.note_for_open_reviews(event, self.meta.offset);
         self.policy.count_for_integrations(event, self.meta.offset);
@@ -75,6 +96,7 @@ impl Fold<'_> {
         }
         match event.area() {
             Area::Installation(InstallationEvent::Created(e)) => self.installation_created(e),
+            Area::Installation(InstallationEvent::FormatChanged(_)) => self.format_changed(),
             Area::Catalog(CatalogEvent::PermissionsRegistered(e)) => self.permissions_registered(e),
             Area::Catalog(CatalogEvent::PermissionsDeprecated(e)) => self.permissions_deprecated(e),
             Area::Catalog(CatalogEvent::PermissionsRemoved(e)) => self.permissions_removed(e),
@@ -112,6 +134,9 @@ impl Fold<'_> {
             Area::User(UserEvent::DeletionScheduled(e)) => self.user_deletion_scheduled(e),
             Area::User(UserEvent::DeletionCancelled(e)) => self.user_deletion_cancelled(e.user),
             Area::User(UserEvent::Erased(e)) => self.user_erased(e.user),
+            Area::User(UserEvent::SuspendedAgain(e)) => self.user_suspended_again(e.user),
+            Area::User(UserEvent::Offboarded(e)) => self.user_offboarded(e.user),
+            Area::User(UserEvent::HandedOver(e)) => self.user_handed_over(e.user),
             Area::Credential(CredentialEvent::PasswordChanged(e)) => self.password_changed(e),
             Area::Credential(CredentialEvent::TokenIssued(e)) => self.token_issued(e),
             Area::Credential(CredentialEvent::TokenRenewed(e)) => self.token_renewed(e),
@@ -119,6 +144,8 @@ impl Fold<'_> {
             Area::Credential(CredentialEvent::TokenRevoked(e)) => self.token_revoked(e),
             Area::Credential(CredentialEvent::SessionEnded(e)) => self.session_ended(e),
             Area::Credential(CredentialEvent::SessionsEnded(e)) => self.sessions_ended(e),
+            Area::Credential(CredentialEvent::LinkMade(e)) => self.link_made(e.user),
+            Area::Credential(CredentialEvent::LinkUsed(e)) => self.link_used(e),
             Area::Operations(OperationsEvent::ProjectionSkipped(e)) => self.projection_skipped(e),
             Area::Operations(OperationsEvent::ClockCorrected(e)) => self.clock_corrected(e),
             Area::Operations(OperationsEvent::BackupTaken(_)) => self.backup_taken(),
@@ -127,10 +154,29 @@ impl Fold<'_> {
             Area::Ceiling(CeilingEvent::Removed(e)) => self.ceiling_removed(e),
             Area::Feature(event) => self.feature_event(event),
             Area::Escalation(event) => self.escalation_event(event),
-            Area::History(_)
-            | Area::Operations(OperationsEvent::ProjectionRebuilt(_))
+            Area::History(HistoryEvent::GrantRestored(e)) => self.grant_restored(e),
+            Area::History(HistoryEvent::Undone(_) | HistoryEvent::SetApplied(_)) => {
+                self.purpose_stated(event)
+            }
+            Area::Operations(OperationsEvent::ProjectionRebuilt(_))
             | Area::Operations(OperationsEvent::KeyRotated(_)) => Ok(()),
         }
+    }
+
+    fn format_changed(&mut self) -> FoldResult {
+        Arc::make_mut(&mut self.policy.log).format_changed_at.get_or_insert(self.meta.offset);
+        Ok(())
+    }
+
+    fn purpose_stated(&mut self, event: &Event) -> FoldResult {
+        let stated = Purpose::stated_by(event).map(|purpose| (self.meta.offset, purpose));
+        Arc::make_mut(&mut self.policy.log).last_purpose = stated;
+        Ok(())
+    }
+
+    fn grant_restored(&mut self, e: &HistoryGrantRestored) -> FoldResult {
+        self.policy.note_restored_grant(e);
+        Ok(())
     }
 
     fn backup_taken(&mut self) -> FoldResult {
@@ -148,11 +194,7 @@ impl Fold<'_> {
         if let FeatureEvent::Integration(IntegrationEvent::Created(e)) = event {
             self.policy.count_adopted(e.integration, e.folder, self.meta.offset);
         }
-        if let FeatureEvent::Factor(FactorEvent::Removed(e)) = event
-            && let Some(user) = self.policy.user_ix(e.user)
-        {
-            self.note_changed_way_in(user);
-        }
+
         if let FeatureEvent::Keeper(event) = event {
             self.keeper_event(event)?;
         }

@@ -1,7 +1,8 @@
-//! Derives from ordinary events who has suspended an account, and whether its user has left.
+//! Records who has suspended an account, and whether its user has left.
 
-use super::Fold;
-use crate::{SessionsEnd, UserStatus, containers::index::UserIx, state::suspensions::Suspension};
+use super::{Fold, FoldResult};
+use crate::{UserStatus, containers::index::UserIx, state::suspensions::Suspension};
+use charter_events::UserId;
 
 impl Fold<'_> {
     /// Call this before the status changes.
@@ -25,38 +26,34 @@ impl Fold<'_> {
         }
     }
 
-    pub(super) fn note_changed_way_in(&mut self, user: UserIx) {
-        let offset = self.meta.offset;
-        if let Some(Some(facts)) = self.policy.users.facts.get_mut(user.as_usize())
-            && matches!(facts.status, UserStatus::Suspended | UserStatus::AwaitingDeletion)
-        {
-            facts.suspension.way_in_changed = Some(offset);
-        }
-    }
-
-    /// Call this before the event's offset is stored.
-    pub(super) fn note_repeated_suspension(&mut self, user: UserIx) {
+    pub(super) fn user_suspended_again(&mut self, id: UserId) -> FoldResult {
+        let user = self.user(id)?;
         let actor = self.acting_user_ix();
-        let offset = Some(self.meta.offset);
-        let meaning = self.policy.meaning_of_ended_sessions(self.meta, self.policy.user_id(user));
-        let Some(Some(facts)) = self.policy.users.facts.get_mut(user.as_usize()) else { return };
+        let Some(Some(facts)) = self.policy.users.facts.get_mut(user.as_usize()) else { return Ok(()) };
         let suspension = &mut facts.suspension;
         let only_by = match facts.status {
             UserStatus::Suspended => suspension.suspended_only_by,
             UserStatus::AwaitingDeletion => suspension.deleted_only_by,
-            UserStatus::Active | UserStatus::Invited | UserStatus::Erased => return,
+            UserStatus::Active | UserStatus::Invited | UserStatus::Erased => return Ok(()),
         };
-        suspension.sessions_ended_by = actor;
-        match meaning {
-            SessionsEnd::Plain | SessionsEnd::MayMakeLink => return,
-            SessionsEnd::SuspendsAgain => {}
-            SessionsEnd::Offboards => suspension.left_at = offset,
-        }
-        suspension.repeated_at = offset;
+        suspension.repeated_at = Some(self.meta.offset);
         if only_by != actor {
             suspension.suspended_only_by = None;
             suspension.deleted_only_by = None;
         }
+        Ok(())
+    }
+
+    /// An offboarding also counts as a suspension by its actor. An invited leaver is erased at once.
+    pub(super) fn user_offboarded(&mut self, id: UserId) -> FoldResult {
+        self.user_suspended_again(id)?;
+        let user = self.user(id)?;
+        if let Some(Some(facts)) = self.policy.users.facts.get_mut(user.as_usize())
+            && matches!(facts.status, UserStatus::Suspended | UserStatus::AwaitingDeletion)
+        {
+            facts.suspension.left_at = Some(self.meta.offset);
+        }
+        Ok(())
     }
 
     /// Call this when a person or a group gets an external id.

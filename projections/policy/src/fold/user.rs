@@ -28,9 +28,7 @@ impl Fold<'_> {
     pub(super) fn user_profile_changed(&mut self, e: &UserProfileChanged) -> FoldResult {
         let ix = self.unerased_user(e.user)?;
         self.note_profile(ix, e);
-        if e.changed.contains(&ProfileField::Identity) {
-            self.note_changed_way_in(ix);
-        }
+
         if e.changed.contains(&ProfileField::ExternalId) && has_external_id_of_person(e.kind, &e.profile) {
             self.note_giver_of_external_id();
         }

@@ -6,9 +6,7 @@ use crate::{
     containers::index::UserIx,
     state::keepers::{Openers, Opening},
 };
-use charter_events::{
-    Actor, CorePermission, Pattern, Reach, Scope, Timestamp, UserId, UserKind, UserProfileChanged,
-};
+use charter_events::{Actor, CorePermission, Pattern, Reach, Scope, Timestamp, UserId, UserKind};
 use std::collections::BTreeSet;
 
 impl Policy {
@@ -43,12 +41,6 @@ impl Policy {
     /// Another person may hold that credential, so the trust in the keeper does not extend to the account.
     pub fn has_opened_unvouched(&self, keeper: UserId, account: UserId) -> bool {
         self.opening(keeper, account) == Some(Opening::Unvouched)
-    }
-
-    /// Whether an event records that its actor has just opened the account unvouched. Such an event changes neither a
-    /// field nor the kind, so ask the policy before the event.
-    pub fn marks_unvouched_opening(&self, change: &UserProfileChanged) -> bool {
-        change.changed.is_empty() && self.user(change.user).is_some_and(|user| user.kind == change.kind)
     }
 
     /// Whether a user is a keeper only because they created or invited the account as a permanent administrator, or
@@ -109,22 +101,6 @@ impl Policy {
         self.users().map(|user| user.id).filter(move |user| self.keepers(*user, now).contains(&keeper))
     }
 
-    /// Whether a change by another user would leave no earlier way into an account: it sets the address and the
-    /// identity together, while the account has no password, token or factor.
-    pub fn is_handover(&self, change: &UserProfileChanged) -> bool {
-        change.sets_address_and_identity()
-            && self.user(change.user).is_some_and(|user| !user.has_password)
-            && self.tokens_of(change.user).next().is_none()
-            && !self.has_factor(change.user)
-    }
-
-    /// Whether an actor hands an account over with this change. Ask the policy just before the event, because the
-    /// earlier events of the same command end the account's credentials.
-    pub fn is_handover_by(&self, actor: &Actor, change: &UserProfileChanged) -> bool {
-        let (Actor::User(user) | Actor::Service(user)) = actor else { return false };
-        *user != change.user && self.user_ix(*user).is_some() && self.is_handover(change)
-    }
-
     /// Whether a privileged account has a temporary password from a user who is not trusted. It does not sign in.
     pub fn has_untrusted_password(&self, user: UserId, now: Timestamp) -> bool {
         self.password_set_by(user).is_some_and(|setter| !self.is_trusted_keeper(setter, user, now))
@@ -149,6 +125,13 @@ impl Policy {
     /// Returns the other user who set a user's password, if the user has not replaced it.
     pub fn password_set_by(&self, user: UserId) -> Option<UserId> {
         self.opener(user, |openers| openers.password)
+    }
+
+    pub(crate) fn acting_user_ix(&self, actor: &Actor) -> Option<UserIx> {
+        match actor {
+            Actor::User(id) | Actor::Service(id) => self.user_ix(*id),
+            Actor::Module(_) | Actor::System => None,
+        }
     }
 
     fn opening(&self, keeper: UserId, account: UserId) -> Option<Opening> {

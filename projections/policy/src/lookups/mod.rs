@@ -19,7 +19,7 @@ mod objects;
 mod objects_by_name;
 mod origins;
 pub(crate) mod privileges;
+pub(crate) mod purposes;
 mod references;
-pub(crate) mod signs;
 mod suspensions;
 mod users;

@@ -13,7 +13,7 @@ use crate::{
     ClockCorrection, Policy,
     changes::{
         AccessFilter, AccessState, LoggedCommand, Places, RowPosition,
-        filter::{find_grant, grant_of, user_of},
+        filter::{find_grant, grant_of},
     },
     work,
 };
@@ -111,7 +111,7 @@ impl EligibilityTracker {
                 Area::Object(ObjectEvent::Moved(_) | ObjectEvent::InheritanceChanged(_)) => {
                     affected.offers |= self.filter.places != Places::One(Scope::Global);
                 }
-                Area::User(event) => affected.users.extend([user_of(event)]),
+                Area::User(event) => affected.users.extend([event.user()]),
                 Area::Group(GroupEvent::MemberAdded(e)) => affected.users.extend([e.user]),
                 Area::Group(GroupEvent::MemberRemoved(e)) => affected.users.extend([e.user]),
                 Area::Grant(event) => affected.users.extend(self.givers_reached_by(before, event)),
@@ -287,7 +287,10 @@ fn deciding_event(user: UserId, offer: &Offer, holder: Holder, command: &LoggedC
         |group, member| member == user && offer.subject(holder.approves) == Some(Subject::Group(group));
     let distance = |event: &Event| match event.area() {
         Area::User(UserEvent::ProfileChanged(e)) if e.user == user => Some(4),
-        Area::User(event) if user_of(event) == user => Some(0),
+        Area::User(UserEvent::SuspendedAgain(_) | UserEvent::Offboarded(_) | UserEvent::HandedOver(_)) => {
+            None
+        }
+        Area::User(event) if event.user() == user => Some(0),
         Area::Group(GroupEvent::MemberAdded(e)) if is_own(e.group, e.user) => Some(1),
         Area::Group(GroupEvent::MemberRemoved(e)) if is_own(e.group, e.user) => Some(1),
         Area::Escalation(EscalationEvent::EligibilityGiven(e)) if e.eligibility.id == holder.eligibility => {

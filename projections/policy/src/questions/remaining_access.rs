@@ -9,12 +9,10 @@
 //! An invited or suspended user counts as active, because their grants return with the account.
 
 use super::evaluator::{Evaluator, Principal, RequestedPermission, Target};
-use crate::{
-    AccessReview, AccessSource, ContentView, Policy, RemainingAccess, state::escalations::subject_uuid, work,
-};
+use crate::{AccessReview, ContentView, Policy, RemainingAccess, state::escalations::subject_uuid, work};
 use charter_events::{
-    CeilingSet, Content, Effect, GroupId, Pattern, Reach, ReviewedAccess, ReviewedMembership, RoleId, Scope,
-    Subject, Timestamp,
+    AccessSource, CeilingSet, Content, Effect, GroupId, Pattern, Reach, ReviewedAccess, ReviewedMembership,
+    RoleId, Scope, Subject, Timestamp,
 };
 use std::collections::BTreeSet;
 

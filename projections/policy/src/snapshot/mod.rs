@@ -53,7 +53,7 @@ fn in_parallel<A: Send, B>(
 impl Policy {
     /// The format of the bytes below. It changes with every change to a record of this module; [`crate::CODE_VERSION`]
     /// covers the features. A snapshot of another format is not read; the log is folded instead.
-    pub const SNAPSHOT_FORMAT: u16 = 20;
+    pub const SNAPSHOT_FORMAT: u16 = 21;
 
     /// Returns the policy as bytes.
     ///

@@ -37,6 +37,7 @@ impl Head {
             skipped: std::sync::Arc::new(self.skipped.into_iter().collect()),
             clock_corrections: std::sync::Arc::new(self.clock_corrections),
             backups: std::sync::Arc::new(self.backups),
+            log: std::sync::Arc::new(self.log),
             recent_changes: RecentChanges::after(self.version),
             origins: Origins {
                 memberships: set_of(self.origins_of_memberships),

@@ -33,6 +33,7 @@ pub(super) struct Head {
     pub(super) skipped: Vec<(Slug, Offset)>,
     pub(super) clock_corrections: Vec<crate::ClockCorrection>,
     pub(super) backups: crate::state::backups::Backups,
+    pub(super) log: crate::state::log::Log,
     pub(super) escalations: crate::state::escalations::Escalations,
     pub(super) features: crate::features::Features,
     pub(super) ceilings: crate::state::ceilings::Ceilings,

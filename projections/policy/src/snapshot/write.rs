@@ -32,6 +32,7 @@ impl Head {
             skipped: policy.skipped.iter().cloned().collect(),
             clock_corrections: policy.clock_corrections.to_vec(),
             backups: (*policy.backups).clone(),
+            log: (*policy.log).clone(),
             recorded_at: policy.recorded_at,
             installation: policy.installation.clone(),
             features: policy.features.clone(),

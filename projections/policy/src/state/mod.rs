@@ -12,6 +12,7 @@ pub(crate) mod escalations;
 pub(crate) mod grants;
 pub(crate) mod keepers;
 pub(crate) mod keys;
+pub(crate) mod log;
 pub(crate) mod name_history;
 pub(crate) mod name_index;
 pub(crate) mod objects;

@@ -1,6 +1,6 @@
 //! Who has suspended or deleted an account, and whether its user has left.
 
-use crate::containers::index::UserIx;
+use crate::{containers::index::UserIx, old_logs::AccountTraces};
 use charter_events::{Offset, Timestamp};
 use serde::{Deserialize, Serialize};
 
@@ -12,12 +12,9 @@ pub(crate) struct Suspension {
     pub(crate) deleted_only_by: Option<UserIx>,
     /// When the deletion was last scheduled.
     pub(crate) deleted_at: Option<Timestamp>,
-    /// The user who last ended the sessions of the suspended or deleted account.
-    pub(crate) sessions_ended_by: Option<UserIx>,
-    /// The last event that changed the password, the identity or the factors of the suspended or deleted account.
-    pub(crate) way_in_changed: Option<Offset>,
     /// The last event that suspended the account while it was already inactive. An offboarding counts too.
     pub(crate) repeated_at: Option<Offset>,
     /// The last event that completed an offboarding, unless the user has been active since.
     pub(crate) left_at: Option<Offset>,
+    pub(crate) old_traces: AccountTraces,
 }

@@ -9,7 +9,7 @@ use crate::{
 use charter_events::{
     Actor, Event, GrantId, GroupId, Namespace, ObjectId, Offset, RoleId, Scope, StoredEvent, UserId,
 };
-use charter_policy::Policy;
+use charter_policy::{Policy, Purpose};
 use serde_json::Value as Json;
 
 /// The maximum number of items of a list in an entry. It is the number of permissions that a namespace can have.
@@ -31,6 +31,8 @@ pub(super) struct Entry<'a> {
     object: Option<ObjectId>,
     scope: Option<Scope>,
     home: Option<ObjectId>,
+    undoes: Option<Offset>,
+    set: Option<String>,
     names: Members,
     old: Members,
     new: Members,
@@ -50,6 +52,8 @@ impl<'a> Entry<'a> {
             object: None,
             scope: None,
             home: None,
+            undoes: None,
+            set: None,
             names: Members::default(),
             old: Members::default(),
             new: Members::default(),
@@ -76,6 +80,20 @@ impl<'a> Entry<'a> {
         }
     }
 
+    /// Records what the command is for. Clients find undos and applies by these search terms.
+    pub(super) fn with_purpose(self, recorded: RecordedEvent<'_>) -> Self {
+        match self.before.purpose_of_next(recorded.stored, recorded.event) {
+            Some(Purpose::Undo(first)) => {
+                Self { undoes: Some(first), ..self.search_term(&format!("undoes {first}")) }
+            }
+            Some(Purpose::ApplySet(set)) => {
+                let entry = self.search_term(&format!("acl set {set}"));
+                Self { set: Some(set), ..entry }
+            }
+            None => self,
+        }
+    }
+
     /// Sets the home of what the entry is about.
     pub(super) fn in_home(mut self, event: &Event) -> Self {
         let place = self.object.and_then(|object| super::homes::place_of(self.before, event, object));
@@ -85,7 +103,7 @@ impl<'a> Entry<'a> {
         let of_group = || self.before.home_of_group(self.group?);
         let of_role = || self.before.home_of_role(self.role?);
         let home = match event {
-            Event::GroupCreated(e) => self.before.home_of_slug(e.slug.as_str()),
+            Event::GroupCreated(e) => e.home.filter(|home| self.before.is_home(*home)),
             Event::RoleCreated(e) => self.before.home_of_slug(e.slug.as_str()),
             _ => place.map(|place| place.home).or_else(of_group).or_else(of_role),
         };
@@ -247,6 +265,8 @@ impl<'a> Entry<'a> {
             self.new.to_value(),
             search,
             id(self.home.map(ObjectId::as_uuid)),
+            Value::maybe(self.undoes, column_values::offset),
+            Value::maybe(self.set, Value::owned_text),
         ]);
         row
     }

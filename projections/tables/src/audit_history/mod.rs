@@ -5,6 +5,7 @@
 //! looks those up, and an erased user has none.
 
 mod access;
+mod account_facts;
 mod ceilings;
 mod entry;
 mod escalations;
@@ -12,7 +13,6 @@ mod homes;
 mod members;
 mod objects;
 mod operations;
-mod signs;
 mod tables;
 mod users;
 
@@ -36,7 +36,7 @@ pub struct AuditHistory;
 pub static AUDIT_HISTORY: Spec = Spec {
     name: "audit_history",
     about: "The history: who changed what, when and why.",
-    version: 6,
+    version: 7,
     tables: tables::TABLES,
 };
 
@@ -53,7 +53,8 @@ impl Projection for AuditHistory {
     ) -> Result<(), ApplyError> {
         let row = entry_of(Entry::new(before), recorded.event)?
             .through(recorded)
-            .with_signs(recorded)
+            .with_purpose(recorded)
+            .with_fact_of_sign(recorded)
             .in_home(recorded.event)
             .row(recorded.stored);
         out.insert(tables::AUDIT_ENTRIES, tables::KEY_COLUMNS, row);
@@ -66,6 +67,7 @@ fn entry_of<'a>(entry: Entry<'a>, event: &Event) -> Result<Entry<'a>, ApplyError
         Area::Installation(InstallationEvent::Created(e)) => {
             entry.new_value("name", e.name.as_str()).search_term(e.name.as_str())
         }
+        Area::Installation(InstallationEvent::FormatChanged(_)) => entry,
         Area::Catalog(event) => catalog_entry(entry, event),
         Area::Role(event) => role_entry(entry, event)?,
         Area::Group(event) => group_entry(entry, event)?,
@@ -150,13 +152,16 @@ fn object_entry<'a>(entry: Entry<'a>, event: ObjectEvent<'_>) -> Result<Entry<'a
 fn user_entry<'a>(entry: Entry<'a>, event: UserEvent<'_>) -> Result<Entry<'a>, ApplyError> {
     Ok(match event {
         UserEvent::Invited(e) => entry.user_invited(e),
-        UserEvent::Registered(e) => entry.user_registered(e),
+        UserEvent::Registered(e) => entry.user_registered(e).with_invitation_link(e.user),
         UserEvent::ProfileChanged(e) => entry.user_profile_changed(e)?,
         UserEvent::Suspended(e) => entry.status_changed(e.user, "suspended")?,
         UserEvent::Reactivated(e) => entry.status_changed(e.user, "active")?,
         UserEvent::DeletionScheduled(e) => entry.deletion_scheduled(e)?,
         UserEvent::DeletionCancelled(e) => entry.deletion_cancelled(e.user)?,
         UserEvent::Erased(e) => entry.status_changed(e.user, "erased")?,
+        UserEvent::SuspendedAgain(e) => entry.suspended_again(e.user),
+        UserEvent::Offboarded(e) => entry.offboarded(e.user),
+        UserEvent::HandedOver(e) => entry.handed_over(e.user),
     })
 }
 
@@ -172,6 +177,8 @@ fn credential_entry<'a>(entry: Entry<'a>, event: CredentialEvent<'_>) -> Result<
             .old_value("session", e.session.to_string())
             .old_value("expires_at", e.expires_at.to_string()),
         CredentialEvent::SessionsEnded(e) => entry.user(e.user),
+        CredentialEvent::LinkMade(e) => entry.link_made(e),
+        CredentialEvent::LinkUsed(e) => entry.link_used(e),
     })
 }
 

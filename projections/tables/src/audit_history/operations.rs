@@ -26,7 +26,7 @@ impl Entry<'_> {
     }
 
     pub(super) fn backup_restored(self, e: &BackupRestored) -> Self {
-        self.backup(e.head, e.hash, e.digest)
+        self.backup(e.head, e.hash, e.digest).optional_new_value("complete", e.complete.then_some(true))
     }
 
     pub(super) fn clock_corrected(self, e: &ClockCorrected) -> Self {
@@ -46,6 +46,10 @@ impl Entry<'_> {
         match event {
             HistoryEvent::Undone(e) => self.new_value("first", e.first.get()).new_value("last", e.last.get()),
             HistoryEvent::SetApplied(e) => self.new_value("set", e.set.as_str()),
+            HistoryEvent::GrantRestored(e) => {
+                let original = e.restores.to_string();
+                self.grant(e.grant).search_term(&original).new_value("restores", original)
+            }
         }
     }
 

@@ -57,6 +57,8 @@ pub(super) const TABLES: &[TableSpec] = &[TableSpec {
             Uuid,
             "The id of the nearest home of the object, group or role at that time.",
         ),
+        Column::maybe("undoes", Int, "The first offset of the command that this command undid."),
+        Column::maybe("acl_set", Text, "The set of access control lists that this command applied."),
     ],
     key: KEY_COLUMNS,
     // An index that ends with the offset gives the pages of the history in their order.

@@ -28,7 +28,7 @@ impl Rows<'_> {
     /// Moves the user of an event into or out of a built-in group.
     pub(super) fn update_built_in_membership(&mut self, event: UserEvent<'_>) -> ApplyResult {
         let before = self.before;
-        let user = user_of(event);
+        let user = event.user();
         let group = before.built_in_group_open_to(user);
         if before.group(group).is_none() {
             return Ok(());
@@ -42,18 +42,5 @@ impl Rows<'_> {
             (false, true) => self.member_added(&GroupMemberAdded { group, user }),
             (true, true) | (false, false) => Ok(()),
         }
-    }
-}
-
-const fn user_of(event: UserEvent<'_>) -> UserId {
-    match event {
-        UserEvent::Invited(e) => e.user,
-        UserEvent::Registered(e) => e.user,
-        UserEvent::ProfileChanged(e) => e.user,
-        UserEvent::Suspended(e) => e.user,
-        UserEvent::Reactivated(e) => e.user,
-        UserEvent::DeletionScheduled(e) => e.user,
-        UserEvent::DeletionCancelled(e) => e.user,
-        UserEvent::Erased(e) => e.user,
     }
 }

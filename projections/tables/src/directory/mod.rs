@@ -90,7 +90,12 @@ impl Projection for Directory {
                 | CredentialEvent::TokenKept(_)
                 | CredentialEvent::TokenRevoked(_)
                 | CredentialEvent::SessionEnded(_)
-                | CredentialEvent::SessionsEnded(_),
+                | CredentialEvent::SessionsEnded(_)
+                | CredentialEvent::LinkMade(_)
+                | CredentialEvent::LinkUsed(_),
+            )
+            | Area::User(
+                UserEvent::SuspendedAgain(_) | UserEvent::Offboarded(_) | UserEvent::HandedOver(_),
             )
             | Area::Escalation(_)
             | Area::Feature(_)

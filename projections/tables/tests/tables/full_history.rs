@@ -1,7 +1,10 @@
 //! Tests all projections with a history that contains every event type.
 
 use crate::support::{changes_of, fold};
-use charter_events::{CeilingId, CeilingRemoved, CeilingSet, *};
+use charter_events::{
+    CeilingId, CeilingRemoved, CeilingSet, CredentialLinkMade, CredentialLinkUsed, FormatChanged,
+    KeeperDistrusted, UserHandedOver, UserOffboarded, UserSuspendedAgain, *,
+};
 use charter_policy::Policy;
 use charter_tables::{PROJECTIONS, Value};
 use charter_testkit::{
@@ -51,6 +54,9 @@ fn add_examples(history: History) -> History {
         Event::KeeperReplaced(_) => {
             history.event(KeeperReplaced { user: ids::user("anna"), keeper: ids::user("tom") })
         }
+        Event::KeeperDistrusted(_) => {
+            history.event(KeeperDistrusted { user: ids::user("anna"), keeper: ids::user("tom") })
+        }
         event => history.event(event),
     })
 }
@@ -88,6 +94,10 @@ fn add_users(history: History) -> History {
             expires_at: at("2026-03-01T00:00:00Z"),
         })
         .event(CredentialSessionsEnded { user: tom })
+        .event(FormatChanged {})
+        .event(CredentialLinkMade { user: tom, shown: true })
+        .event(CredentialLinkUsed { user: tom, shown: true })
+        .event(UserHandedOver { user: tom })
 }
 
 fn add_resources(history: History) -> History {
@@ -97,7 +107,7 @@ fn add_resources(history: History) -> History {
         .event(GroupExternalIdChanged { group: ids::group("crew"), external_id: "crew-7".parse().ok() })
         .event(GroupSlugChanged { group: ids::group("crew"), slug: "team".parse().unwrap() })
         .event(GroupSlugChanged { group: ids::group("crew"), slug: "crew".parse().unwrap() })
-        .event(GroupBuiltInCreated { group: GroupId::ALL_PEOPLE, name: ids::shown("All people") })
+        .event(GroupBuiltInCreated::new(GroupId::ALL_PEOPLE, ids::shown("All people")))
         .role("runner", "both", ["mc.server.start"])
         .event(RoleRenamed { role: ids::role("runner"), name: ids::shown("Runs Servers") })
         .role_changed("runner", &["mc.server.read"], &["mc.server.start"])
@@ -157,6 +167,8 @@ fn add_deletions(history: History) -> History {
         .event(CredentialTokenKept { token: ids::token("ci") })
         .event(CredentialTokenRevoked { token: ids::token("ci") })
         .event(UserDeletionScheduled { user: tom, erase_at: at("2026-03-11T00:00:00Z") })
+        .event(UserSuspendedAgain { user: tom })
+        .event(UserOffboarded { user: tom })
         .event(UserDeletionCancelled { user: tom })
         .event(UserErased { user: tom })
         .event(ProjectionSkipped { projection: parsed("directory"), skipped: offset(3) })
@@ -175,7 +187,12 @@ fn add_deletions(history: History) -> History {
             digest: Hash::new([2; 32]),
             asked_by: None,
         })
-        .event(BackupRestored { head: offset(41), hash: Hash::new([1; 32]), digest: Hash::new([2; 32]) })
+        .event(BackupRestored {
+            head: offset(41),
+            hash: Hash::new([1; 32]),
+            digest: Hash::new([2; 32]),
+            complete: false,
+        })
 }
 
 fn offset(number: u64) -> Offset {

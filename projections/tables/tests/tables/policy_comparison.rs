@@ -33,7 +33,7 @@ fn with_integration() -> Vec<(EventMeta, Event)> {
         let resource = IntegrationResource::User(ids::user(name));
         history.event(IntegrationResourceAdded { integration, resource }).user(name)
     };
-    let first_use = |group| GroupBuiltInCreated { group, name: ids::shown("All") };
+    let first_use = |group| GroupBuiltInCreated::new(group, ids::shown("All"));
     let created = IntegrationCreated {
         integration,
         name: "docs".parse().unwrap(),

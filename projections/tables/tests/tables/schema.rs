@@ -146,7 +146,7 @@ fn longest() -> History {
             }],
         })
         .user("anna")
-        .event(GroupCreated { group: ids::group("g"), slug: parsed(&slug), name: name() })
+        .event(GroupCreated::new(ids::group("g"), parsed(&slug), name()))
         .event(RoleCreated {
             role: ids::role("r"),
             slug: parsed(&slug),

@@ -151,7 +151,7 @@ async fn skipped_events_are_left_out_of_rebuilt_tables() {
     let directory = projection("directory").unwrap();
     let before = rows(directory).await.unwrap();
     let slug = parsed("poison");
-    let group = GroupCreated { group: ids::group("poison"), slug, name: ids::shown("Poison") };
+    let group = GroupCreated::new(ids::group("poison"), slug, ids::shown("Poison"));
     let at = append_event(&store, group).await;
     assert_eq!(rows(directory).await.unwrap(), before + 1);
     // Decisions for other projections have no effect.

@@ -3,12 +3,11 @@
 use super::{
     audit::{Search, unknown_spans},
     audit_entries::{Cells, entries},
-    audit_rows::{Selection, as_offset, end_in_log},
+    audit_rows::{Selection, as_offset, end_in_log, int},
     command_action::action_of,
     undo_offers,
 };
 use charter_api_types as dto;
-use charter_commands::{Purpose, RecordedReason};
 use charter_events::{Area, Content, EscalationEvent, FeatureEvent, Offset, StoredEvent, Timestamp};
 use charter_http_core::{
     describe,
@@ -152,8 +151,12 @@ async fn command_at(
         first: if_in_part(cells.first()).unwrap_or(first),
         last: if_in_part(cells.last()).unwrap_or(as_offset(first.get() + size - 1)),
         event_count,
-        // The sign of an offboarding is its last event, so the newest rows of a long command have it too.
-        action: if has_all_rows || described.action == dto::AuditAction::Offboarding {
+        // The newest rows of a long command are enough to recognise these actions.
+        action: if has_all_rows
+            || matches!(
+                described.action,
+                dto::AuditAction::Offboarding | dto::AuditAction::Undo | dto::AuditAction::Set
+            ) {
             described.action
         } else {
             dto::AuditAction::Several
@@ -222,18 +225,16 @@ async fn mark_undone(
 ) -> Result<(), Problem> {
     let Some(oldest) = commands.iter().map(|command| command.first).min() else { return Ok(()) };
     let newest = commands.iter().map(|command| command.last).max().unwrap_or(oldest);
-    // Search the reasons, because an undo has an event of its own only if the operator has allowed that.
     let undos = Selection::of(vec![
         Filter::Is("command_index", Value::Int(0)),
-        Filter::Contains(vec!["reason"], RecordedReason::UNDO_MARK.to_owned()),
+        Filter::AtLeast("undoes", int(oldest.get())),
     ]);
     let rows =
         undos.since(oldest.get()).read(request, Some(newest.get() + UNDO_DISTANCE_MAX), UNDOS_MAX).await?;
     let by_undone_offset = |row: Cells<'_>| {
         let undo =
             dto::AuditUndo { offset: row.offset()?, at: Timestamp::from_micros(row.int("recorded_at")?)? };
-        let Purpose::Undo(first) = RecordedReason::parse(row.text("reason")?).purpose? else { return None };
-        Some((first.get(), undo))
+        Some((row.undoes()?.get(), undo))
     };
     let undos: HashMap<u64, dto::AuditUndo> =
         rows.iter().filter_map(|(_, row)| by_undone_offset(Cells(row))).collect();

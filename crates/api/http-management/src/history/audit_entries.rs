@@ -2,7 +2,6 @@
 
 use super::period_views::approval;
 use charter_api_types as dto;
-use charter_commands::{Purpose, RecordedReason};
 use charter_events::{
     CommandId, CorePermission, GrantId, GroupId, ObjectId, Offset, RoleId, Scope, Timestamp, UserId,
 };
@@ -10,7 +9,7 @@ use charter_http_core::{
     request_context::AuthenticatedRequest,
     views::{UserNames, object_path},
 };
-use charter_policy::{Approval, ObjectView, Policy};
+use charter_policy::{Approval, ObjectView, Policy, old_logs};
 use charter_tables::{AUDIT_HISTORY, Row, Value};
 use serde_json::{Map, Value as Json};
 use uuid::Uuid;
@@ -73,6 +72,11 @@ impl<'a> Cells<'a> {
         Offset::new(u64::try_from(self.int("event_offset")?).ok()?)
     }
 
+    /// Returns the first offset of the command that the row's command undid.
+    pub(crate) fn undoes(&self) -> Option<Offset> {
+        Offset::new(u64::try_from(self.int("undoes")?).ok()?)
+    }
+
     pub(crate) fn event_type(&self) -> &'a str {
         self.text("event_type").unwrap_or_default()
     }
@@ -123,10 +127,14 @@ fn entry(
     let historical_name = |kind: &str| historical_names.get(kind).and_then(Json::as_str).map(str::to_owned);
     let side =
         |column: &str| cells.json(column).map(|side| with_user_names(request, side, names, may_read_all));
-    let recorded = cells.text("reason").map(RecordedReason::parse).filter(|reason| reason.purpose.is_some());
-    let purpose = recorded.and_then(|reason| reason.purpose);
+    let offset = cells.offset()?;
+    let set = cells.text("acl_set").map(str::to_owned);
+    let undoes = cells.undoes();
+    let given_reason = cells.text("reason").filter(|_| set.is_some() || undoes.is_some());
+    let given_reason =
+        given_reason.and_then(|reason| old_logs::authors_words(&request.policy, offset, reason));
     Some(dto::AuditEntry {
-        offset: cells.offset()?,
+        offset,
         command_id: CommandId::new(cells.id("command_id")?),
         command_index: u32::try_from(cells.int("command_index")?).ok()?,
         recorded_at: Timestamp::from_micros(cells.int("recorded_at")?)?,
@@ -140,9 +148,9 @@ fn entry(
         via: cells.text("via")?.to_owned(),
         request_id: cells.text("request_id").map(str::to_owned),
         reason: cells.text("reason").map(str::to_owned),
-        set: if let Some(Purpose::ApplySet(set)) = purpose { Some(set.to_owned()) } else { None },
-        undoes: if let Some(Purpose::Undo(first)) = purpose { Some(first) } else { None },
-        given_reason: recorded.and_then(|reason| reason.given).map(str::to_owned),
+        set,
+        undoes,
+        given_reason: given_reason.map(str::to_owned),
         user: cells.id("user_id").map(|id| names.user(UserId::new(id))),
         group: cells.id("group_id").map(|id| {
             let now = request.policy.group(GroupId::new(id));

@@ -1,11 +1,13 @@
-//! Says what a command did. The log does not record the kind of a command, so this file recognises it by its events.
+//! Says what a command did. A deed such as an offboarding, a handover or an undo has an event of its own.
 //!
 //! A command that fits no pattern counts as several changes, so that a batch can't hide a grant behind the sentence of
 //! another change.
 
-use super::audit_entries::Cells;
+use super::{
+    audit_entries::Cells,
+    command_causes::{CONSEQUENCES, Causes, states},
+};
 use charter_api_types::AuditAction;
-use charter_commands::{Purpose, RecordedReason};
 use std::collections::HashSet;
 use uuid::Uuid;
 
@@ -13,12 +15,17 @@ use uuid::Uuid;
 const LEADING: &[&str] = &[
     "installation.created",
     "operations.backup_restored",
+    "operations.clock_corrected",
+    "user.handed_over",
+    "credential.link_made",
+    "credential.link_used",
     "integration.created",
     "integration.removed",
     "integration.removal_started",
     "module.installed",
     "module.upgraded",
     "module.uninstalled",
+    "app.deploy_started",
     "access_review.started",
     "access_review.closed",
     "access_review.answered",
@@ -30,32 +37,6 @@ const LEADING: &[&str] = &[
     "escalation.extended",
     "escalation.activated",
     "escalation.requested",
-];
-
-/// Events that give no access, and that many commands cause. In a command without other events, the earliest of these
-/// types is the change, and the rest follows from it.
-const CONSEQUENCES: &[&str] = &[
-    "escalation.eligibility_withdrawn",
-    "escalation.revoked",
-    "escalation.cancelled",
-    "escalation.expired",
-    "credential.sessions_ended",
-    "credential.session_ended",
-    "credential.token_kept",
-    "credential.token_revoked",
-    "access_request.lapsed",
-    "grant.ended",
-    "grant.keys_removed",
-    "group.built_in_created",
-    "integration.resource_added",
-    "integration.acted",
-    "integration.checked",
-    "integration.row_vanished",
-    "integration.row_returned",
-    "integration.row_confirmed",
-    "integration.access_withheld",
-    "history.undone",
-    "history.set_applied",
 ];
 
 pub(super) struct CommandAction<'a> {
@@ -70,15 +51,19 @@ pub(super) struct CommandAction<'a> {
 pub(super) fn action_of<'a>(rows: &[Cells<'a>]) -> Option<CommandAction<'a>> {
     let changes = changes_among(rows);
     let first = *changes.first()?;
-    let purpose = first.text("reason").and_then(|reason| RecordedReason::parse(reason).purpose);
-    let leaving = rows.iter().copied().find(offboards);
-    let action = match purpose {
-        Some(Purpose::Undo(_)) => AuditAction::Undo,
-        Some(Purpose::ApplySet(_)) => AuditAction::Set,
-        None if leaving.is_some() => AuditAction::Offboarding,
-        None if changes.len() == 1 => AuditAction::Single,
-        None if differ_only_in_user(first, &changes) => AuditAction::ForUsers,
-        None => AuditAction::Several,
+    let leaving = rows.iter().copied().find(|row| states(*row, "offboarded"));
+    let action = if first.undoes().is_some() {
+        AuditAction::Undo
+    } else if first.text("acl_set").is_some() {
+        AuditAction::Set
+    } else if leaving.is_some() {
+        AuditAction::Offboarding
+    } else if changes.len() == 1 {
+        AuditAction::Single
+    } else if differ_only_in_user(first, &changes) {
+        AuditAction::ForUsers
+    } else {
+        AuditAction::Several
     };
     let main = end_of_account(&changes).or(leaving).unwrap_or(first);
     Some(CommandAction { action, main, changes: changes.len(), given: given_to_new_user(&changes) })
@@ -97,71 +82,6 @@ fn changes_among<'a>(rows: &[Cells<'a>]) -> Vec<Cells<'a>> {
     let causes = Causes::among(rows);
     let changes: Vec<_> = rows.iter().copied().filter(|row| !causes.explain(*row)).collect();
     if changes.is_empty() { of_first_type(CONSEQUENCES).unwrap_or_else(|| rows.to_vec()) } else { changes }
-}
-
-/// A user together with an object, or with the platform.
-#[derive(PartialEq, Eq, Hash)]
-struct Holding {
-    user: Option<Uuid>,
-    object: Option<Uuid>,
-}
-
-impl Holding {
-    fn of(row: Cells<'_>) -> Self {
-        Self { user: row.id("user_id"), object: row.id("object_id") }
-    }
-}
-
-/// The changes of a command that explain other events of it.
-#[derive(Default)]
-struct Causes {
-    new_owners: HashSet<Holding>,
-    ended_escalations: HashSet<Holding>,
-    /// The ids of deleted groups and users, and of new users.
-    created_or_deleted: HashSet<Uuid>,
-}
-
-impl Causes {
-    fn among(rows: &[Cells<'_>]) -> Self {
-        let mut causes = Self::default();
-        for row in rows {
-            match row.event_type() {
-                "object.created" | "object.transferred" => {
-                    causes.new_owners.extend(row.id("user_id").map(|_| Holding::of(*row)));
-                }
-                "escalation.revoked" | "escalation.expired" => {
-                    causes.ended_escalations.extend(row.id("user_id").map(|_| Holding::of(*row)));
-                }
-                "group.deleted" => causes.created_or_deleted.extend(row.id("group_id")),
-                "user.registered" | "user.erased" => causes.created_or_deleted.extend(row.id("user_id")),
-                _ => {}
-            }
-        }
-        causes
-    }
-
-    fn explain(&self, row: Cells<'_>) -> bool {
-        let has = |column| row.id(column).is_some_and(|id| self.created_or_deleted.contains(&id));
-        match row.event_type() {
-            "grant.issued" => row.id("role_id").is_some() && self.new_owners.contains(&Holding::of(row)),
-            "grant.revoked" | "grant.expired" => {
-                row.id("role_id").is_some() && self.ended_escalations.contains(&Holding::of(row))
-            }
-            // The mark of an unvouched opening changes nothing.
-            "user.profile_changed" => {
-                row.json("new_value").is_some_and(|it| it.contains_key("untrusted_keeper"))
-            }
-            "group.member_removed" => has("group_id") || has("user_id"),
-            "credential.password_changed" | "user.deletion_scheduled" | "factor.removed" => has("user_id"),
-            name => CONSEQUENCES.contains(&name),
-        }
-    }
-}
-
-/// Whether the fold took the row's event for the end of an offboarding.
-fn offboards(row: &Cells<'_>) -> bool {
-    row.event_type() == "credential.sessions_ended"
-        && row.json("new_value").is_some_and(|values| values.contains_key("offboarded"))
 }
 
 /// Returns the row that suspends or deletes an account, if the command does that to only one user.

@@ -6,6 +6,7 @@ mod audit_entries;
 mod audit_rows;
 pub(crate) mod break_glass_history;
 mod command_action;
+mod command_causes;
 pub(crate) mod diff;
 pub(crate) mod home_history;
 mod inherited_history;

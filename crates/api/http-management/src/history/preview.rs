@@ -215,7 +215,7 @@ async fn to_preview_response(
     answer.warnings.extend(ceiling_warnings::for_preview(&sides.before, &sides.after.policy, &all));
     answer.warnings.extend(warnings::for_preview(&sides.after, &all).await);
     answer.warnings.extend(keeper_warnings::for_preview(&sides, &all).await);
-    answer.warnings.extend(undo_warnings::for_preview(request, &preview.events).await?);
+    answer.warnings.extend(undo_warnings::for_preview(request, &all).await?);
     reviews::add_to_preview(&sides.after, &all, &mut answer).await;
     if options.wants_map {
         answer.map = Some(map_of_change(&sides, &all, others_hidden).await?);

@@ -1,15 +1,13 @@
 //! Warns of the parts of a change that its undo leaves as they are. The undo's own events don't show those parts.
 
-use charter_commands::{Purpose, RecordedReason};
-use charter_events::StoredEvent;
+use charter_events::{Event, HistoryUndone};
 use charter_http_core::{problem::Problem, request_context::AuthenticatedRequest};
 
 pub(crate) async fn for_preview(
     request: &AuthenticatedRequest,
-    previewed: &[StoredEvent],
+    previewed: &[Event],
 ) -> Result<Vec<String>, Problem> {
-    let reason = previewed.first().and_then(|event| event.command.reason.as_deref());
-    let Some(Purpose::Undo(first)) = reason.and_then(|reason| RecordedReason::parse(reason).purpose) else {
+    let Some(&Event::HistoryUndone(HistoryUndone { first, .. })) = previewed.first() else {
         return Ok(Vec::new());
     };
     let left = request.app.control.left_by_undo(&request.caller, first).await?;

@@ -7,10 +7,10 @@ use crate::views::{
 };
 use charter_api_types as dto;
 use charter_commands::{
-    Code, Command, CommandBatch, IssueGrant, Purpose, RevokeGrant, SetInheritance, TransferObject,
+    Code, Command, CommandBatch, IssueGrant, RevokeGrant, SetInheritance, TransferObject,
     homes::may_revoke_as_manager,
 };
-use charter_control::{CommandError, Precondition, Request};
+use charter_control::{Precondition, Request, RequestMeta};
 use charter_events::{Content, CorePermission, GrantId, RoleId, Scope, Subject, UserId};
 use charter_http_core::{
     body::{Body, NoBody},
@@ -159,11 +159,7 @@ pub(crate) async fn batch(
     let revocations = batch.revoke.iter().map(|grant| RevokeGrant { grant: *grant }.into());
     let commands = issues.iter().cloned().map(Command::from).chain(revocations);
     let command = CommandBatch::of(commands.chain(object_changes(&request, &batch)?));
-    let mut meta = request.begin_command(hash).await?;
-    if let Some(set) = &batch.set {
-        let reason = Purpose::ApplySet(set.as_str()).to_reason(meta.reason.as_deref());
-        meta.reason = Some(reason.map_err(CommandError::Refused)?);
-    }
+    let meta = RequestMeta { applied_set: batch.set.clone(), ..request.begin_command(hash).await? };
     let submitted = Request::new(request.caller.clone(), command.into(), meta);
     let receipt = request.app.control.submit(Request { precondition, ..submitted }).await?;
     let after = request.after_version(receipt.last).await?;

@@ -200,6 +200,8 @@ impl<'a> Words<'a> {
             "group.renamed" | "group.slug_changed" => format!("{who} renamed {group}{change}"),
             "group.external_id_changed" => format!("{who} changed {group}{change}"),
             "home.declared" => format!("{who} made {place} a home"),
+            "customer.created" => format!("{who} created the customer {place}"),
+            "customer.ended" => format!("{who} ended {place} as a customer"),
             "group.member_added" => format!("{who} added {subject} to {group}"),
             "group.member_removed" => format!("{who} removed {subject} from {group}"),
             "role.created" => format!("{who} created {role}"),
@@ -227,21 +229,22 @@ impl<'a> Words<'a> {
                 format!("{subject} accepted their invitation{}", link.unwrap_or_default())
             }
             "user.registered" => format!("{who} registered {subject}"),
-            "user.profile_changed" if self.value("handover").is_some() => {
-                format!("{who} handed over the account of {subject}")
-            }
-            "user.profile_changed" if self.value("untrusted_keeper").is_some() => {
+            _ if self.value("handover").is_some() => format!("{who} handed over the account of {subject}"),
+            _ if self.value("offboarded").is_some() => format!("{who} offboarded {subject}"),
+            _ if self.value("untrusted_keeper").is_some() => {
                 format!("{who} opened the account of {subject} with a limited token or without a fresh proof")
             }
             "keeper.replaced" => format!("{who} accepted the account of {subject}"),
             "user.profile_changed" => format!("{who} changed the profile of {subject}{change}"),
             "user.suspended" => format!("{who} suspended {subject}"),
+            "user.suspended_again" => format!("{who} also suspended the inactive user {subject}"),
             "user.reactivated" => format!("{who} reactivated {subject}"),
             "user.deletion_scheduled" => format!("{who} scheduled the deletion of {subject}"),
             "user.deletion_cancelled" => format!("{who} restored {subject}"),
             "user.erased" if self.was_invited() => format!("{who} withdrew the invitation of {subject}"),
             "user.erased" => format!("{who} erased {subject}"),
             "credential.password_changed" => self.about_password(),
+            "credential.link_made" | "credential.link_used" => self.about_link(),
             "credential.token_issued" => format!("{who} issued a token for {subject}"),
             "credential.token_renewed" => format!("{who} renewed a token of {subject}"),
             "credential.token_kept" => {
@@ -249,9 +252,6 @@ impl<'a> Words<'a> {
             }
             "credential.token_revoked" => format!("{who} revoked a token of {subject}"),
             "credential.session_ended" => format!("{who} ended a session of {subject}"),
-            "credential.sessions_ended" if self.value("offboarded").is_some() => {
-                format!("{who} offboarded {subject}")
-            }
             "credential.sessions_ended" if self.value("suspended_again").is_some() => {
                 format!(
                     "{who} ended all sessions of the inactive user {subject}, which counts as suspending them"
@@ -263,6 +263,22 @@ impl<'a> Words<'a> {
             "credential.sessions_ended" => format!("{who} ended all sessions of {subject}"),
             _ => return None,
         })
+    }
+
+    fn about_link(&self) -> String {
+        let Self { who, subject, .. } = self;
+        let is_shown = self.new_member("shown") == Some(&Value::Bool(true));
+        let made = self
+            .value("link")
+            .map(|link| if link == "reset" { "a reset link" } else { "a new invitation link" });
+        match (made, self.link_maker()) {
+            (Some(link), _) if is_shown => format!("{who} made {link} for {subject}, and was shown the link"),
+            (Some(link), _) => format!("{who} sent {subject} {link} by e-mail"),
+            (None, Some(maker)) => {
+                format!("the password of {subject} was set with a link that {maker} had made")
+            }
+            (None, None) => format!("{subject} set their own password with a reset link"),
+        }
     }
 
     fn about_password(&self) -> String {
@@ -306,6 +322,8 @@ impl<'a> Words<'a> {
     fn about_installation(&self) -> Option<String> {
         let deed = match self.entry.type_name.as_str() {
             "installation.created" => "created the installation",
+            "installation.format_changed" => "began the new format of the log",
+            "history.grant_restored" => "issued a grant in place of an earlier grant",
             "catalog.permissions_registered" => "registered permissions",
             "catalog.permissions_deprecated" => "deprecated permissions",
             "catalog.permissions_removed" => "removed permissions",

@@ -14,7 +14,7 @@ use crate::{
     users::suspended_by_another,
 };
 use charter_events::{IntegrationRow, Offset, UserId};
-use charter_policy::{Policy, work};
+use charter_policy::{Policy, old_logs, work};
 
 /// Makes each goal hold, unless Charter's side of it has changed since a version.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -84,6 +84,13 @@ fn repair(
     let decided = work::within(steps.left(), decide).unwrap_or_else(|_| Err(too_costly()));
     steps.spend_since(start);
     match decided {
+        // During an upgrade, the writer would refuse the whole command for this difference.
+        Ok(decided)
+            if old_logs::needs_new_format(staged.policy(), ctx.caller.user(), None, &decided.events) =>
+        {
+            let detail = "this change has to wait until all servers have been upgraded";
+            Ok(ItemResult::refused(Refusal::new(Code::InvalidState, detail)))
+        }
         Ok(mut decided) => {
             staged.add(decided.events, ctx)?;
             let mut result = decided.items.pop().unwrap_or(ItemResult::gone(false));

@@ -39,9 +39,10 @@ fn require_resources_inside(policy: &Policy, event: &Event, events: &[Event]) ->
         Meaning::Changes(user, AccountChange::Profile(e)) if opens_account(e) => {
             require_no_own_user(policy, user)
         }
-        Meaning::Changes(user, AccountChange::NewPassword | AccountChange::NewToken) => {
-            require_no_own_user(policy, user)
-        }
+        Meaning::Changes(
+            user,
+            AccountChange::NewPassword | AccountChange::NewToken | AccountChange::NewLink,
+        ) => require_no_own_user(policy, user),
         Meaning::Starts(Start::Ceiling(_))
         | Meaning::Changes(..)
         | Meaning::Ends(_)
@@ -51,24 +52,15 @@ fn require_resources_inside(policy: &Policy, event: &Event, events: &[Event]) ->
     }
 }
 
-/// Judges what events don't tell: a reset link writes none, and other commands revoke tokens as a consequence.
+/// Judges the command and not its event, because other commands revoke tokens as a consequence.
 pub(super) fn require_credentials_respected(
     policy: &Policy,
     command: &Command,
     ctx: &Context<'_>,
 ) -> Result<(), Refusal> {
-    match command {
-        Command::SendResetLink(it) => {
-            ctx.guard(Guard::IntegrationResourcesStayInside, || require_no_own_user(policy, it.user))
-        }
-        Command::RevokeToken(it) => {
-            let integration =
-                policy.token(it.token).and_then(|token| policy.integration_of_service(token.user));
-            integration
-                .map_or(Ok(()), |integration| require_administrator_for_service(policy, integration, ctx))
-        }
-        _ => Ok(()),
-    }
+    let Command::RevokeToken(it) = command else { return Ok(()) };
+    let integration = policy.token(it.token).and_then(|token| policy.integration_of_service(token.user));
+    integration.map_or(Ok(()), |integration| require_administrator_for_service(policy, integration, ctx))
 }
 
 fn refusal(field: &str, detail: String) -> Refusal {
@@ -145,7 +137,8 @@ fn require_name_free(policy: &Policy, event: &Event, ctx: &Context<'_>) -> Resul
             | FeatureEvent::Factor(_)
             | FeatureEvent::AccessReview(_)
             | FeatureEvent::Home(_)
-            | FeatureEvent::Keeper(_),
+            | FeatureEvent::Keeper(_)
+            | FeatureEvent::Customer(_),
         ) => Ok(()),
     }
 }
@@ -161,6 +154,7 @@ fn require_may_change_service(policy: &Policy, event: &Event, ctx: &Context<'_>)
         AccountChange::Suspension | AccountChange::Return | AccountChange::NewToken => false,
         AccountChange::Erasure
         | AccountChange::NewPassword
+        | AccountChange::NewLink
         | AccountChange::RemovedPassword
         | AccountChange::RemovedFactor => return Ok(()),
     };

@@ -72,9 +72,7 @@ fn decide_for(
 fn created_resource(event: &Event) -> Option<IntegrationResource> {
     match event {
         Event::UserRegistered(e) => Some(IntegrationResource::User(e.user)),
-        Event::GroupCreated(e) if SlugInHome::parse(e.slug.as_str()).is_none() => {
-            Some(IntegrationResource::Group(e.group))
-        }
+        Event::GroupCreated(e) if e.home.is_none() => Some(IntegrationResource::Group(e.group)),
         Event::RoleCreated(e) if SlugInHome::parse(e.slug.as_str()).is_none() => {
             Some(IntegrationResource::Role(e.role))
         }

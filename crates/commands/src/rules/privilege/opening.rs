@@ -1,7 +1,7 @@
 //! Which accounts a command opens to its caller, and who may open a privileged account.
 
 use crate::{
-    Code, Command, Context, Guard, Refusal,
+    Code, Context, Guard, Refusal,
     meaning::{AccountChange, Meaning, meaning_of},
 };
 use charter_events::{CorePermission, Event, ProfileField, Timestamp, UserId, UserKind, UserProfileChanged};
@@ -27,12 +27,11 @@ pub(crate) fn not_trusted(ctx: &Context<'_>, purpose: &str) -> Refusal {
 /// Refuses a command that opens a privileged account, unless its caller is trusted.
 pub(crate) fn require_trusted_opener(
     policy: &Policy,
-    command: &Command,
     events: &[Event],
     ctx: &Context<'_>,
 ) -> Result<(), Refusal> {
     ctx.guard(Guard::TrustedToOpen, || {
-        let opened = opened_accounts(policy, command, events, ctx.caller);
+        let opened = opened_accounts(policy, events, ctx.caller);
         if !opened.iter().any(|user| policy.is_privileged(*user, ctx.now)) || is_trusted_caller(policy, ctx) {
             return Ok(());
         }
@@ -43,27 +42,16 @@ pub(crate) fn require_trusted_opener(
 }
 
 /// Returns the accounts of others into which a command makes a way.
-pub(crate) fn opened_accounts(
-    policy: &Policy,
-    command: &Command,
-    events: &[Event],
-    caller: &Caller,
-) -> Vec<UserId> {
-    // Detect a new one-time link by its command, because its events look the same as those of `EndSessions`.
-    let with_link = match command {
-        Command::SendResetLink(command) => Some(command.user),
-        Command::RenewInvitation(command) => Some(command.user),
-        _ => None,
-    };
+pub(crate) fn opened_accounts(policy: &Policy, events: &[Event], caller: &Caller) -> Vec<UserId> {
     let opened = events.iter().filter_map(|event| account_opened_by(policy, event));
-    opened.chain(with_link).filter(|user| caller.user() != Some(*user)).collect()
+    opened.filter(|user| caller.user() != Some(*user)).collect()
 }
 
 #[deny(clippy::wildcard_enum_match_arm)]
 pub(super) fn account_opened_by(policy: &Policy, event: &Event) -> Option<UserId> {
     let Meaning::Changes(user, change) = meaning_of(event) else { return None };
     let is_way_in = match change {
-        AccountChange::NewPassword | AccountChange::NewToken => true,
+        AccountChange::NewPassword | AccountChange::NewToken | AccountChange::NewLink => true,
         AccountChange::Profile(e) => sets_way_in(policy, e),
         AccountChange::RemovedPassword
         | AccountChange::RemovedFactor

@@ -24,7 +24,7 @@ pub(crate) fn require_presence(
             return Err(Refusal::new(Code::SessionRequired, detail));
         }
         // Without the proof, a trusted caller would become an untrusted keeper of the account.
-        if events.iter().any(|event| marks_unvouched_opening(policy, event)) {
+        if events.iter().any(|event| matches!(event, Event::KeeperDistrusted(_))) {
             return Err(needs_proof(&format!("to {purpose}")));
         }
         if ctx.has_recent_sign_in {
@@ -68,10 +68,6 @@ fn opens_account_of_other(policy: &Policy, event: &Event, caller: UserId) -> boo
         _ => true,
     };
     is_way_in && account_opened_by(policy, event).is_some_and(|account| account != caller)
-}
-
-fn marks_unvouched_opening(policy: &Policy, event: &Event) -> bool {
-    matches!(event, Event::UserProfileChanged(change) if policy.marks_unvouched_opening(change))
 }
 
 fn is_person(policy: &Policy, user: UserId) -> bool {

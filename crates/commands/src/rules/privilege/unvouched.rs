@@ -1,12 +1,9 @@
 //! Records that an account was opened with a token or session that could not have opened a privileged account.
 //! Otherwise its holder could take an ordinary account in an administrator's name, and wait for a promotion.
-//!
-//! The log names only the actor. So the record is a change
-//! of the profile that changes nothing, which [`Policy::marks_unvouched_opening`] recognises.
 
 use super::opening::opened_accounts;
 use crate::{Command, Context, Guard};
-use charter_events::{CorePermission, Event, ProfileField, UserId, UserKind, UserProfileChanged};
+use charter_events::{CorePermission, Event, KeeperDistrusted, ProfileField, UserId, UserKind};
 use charter_policy::Policy;
 use std::collections::BTreeSet;
 
@@ -20,17 +17,18 @@ pub(crate) fn mark_unvouched_openings(
 ) {
     let Some(opener) = ctx.caller.user() else { return };
     if command.consists_of_subcommands()
-        || only_mails_link(command)
+        || events.iter().any(|event| matches!(event, Event::CredentialLinkMade(link) if !link.shown))
         || !ctx.is_guard_enabled(Guard::MarkUnvouched)
     {
         return;
     }
-    let opened: BTreeSet<UserId> = opened_accounts(policy, command, events, ctx.caller).into_iter().collect();
-    for account in opened {
-        if is_unvouched(policy, opener, account, ctx) && !policy.has_opened_unvouched(opener, account) {
-            let mark = restated_profile(policy, events, account)
-                .filter(|it| it.kind == UserKind::Person || links_identity(events, account));
-            events.extend(mark.map(Event::from));
+    let opened: BTreeSet<UserId> = opened_accounts(policy, events, ctx.caller).into_iter().collect();
+    for user in opened {
+        let is_way_in = kind_after(policy, events, user)
+            .is_some_and(|kind| kind == UserKind::Person || links_identity(events, user));
+        if is_way_in && is_unvouched(policy, opener, user, ctx) && !policy.has_opened_unvouched(opener, user)
+        {
+            events.push(KeeperDistrusted { user, keeper: opener }.into());
         }
     }
 }
@@ -51,22 +49,12 @@ fn links_identity(events: &[Event], account: UserId) -> bool {
     })
 }
 
-fn only_mails_link(command: &Command) -> bool {
-    match command {
-        Command::SendResetLink(it) => !it.show_link,
-        Command::RenewInvitation(it) => !it.show_link,
-        _ => false,
-    }
-}
-
-/// Returns the profile as the events leave it, or `None` if the events create the account.
-fn restated_profile(policy: &Policy, events: &[Event], user: UserId) -> Option<UserProfileChanged> {
-    let before = policy.user(user)?;
+/// Returns the account's kind as the events leave it, or `None` if the events create the account.
+fn kind_after(policy: &Policy, events: &[Event], user: UserId) -> Option<UserKind> {
+    let before = policy.user(user)?.kind;
     let last_change = events.iter().rev().find_map(|event| match event {
-        Event::UserProfileChanged(change) if change.user == user => Some(change),
+        Event::UserProfileChanged(change) if change.user == user => Some(change.kind),
         _ => None,
     });
-    let kind = last_change.map_or(before.kind, |change| change.kind);
-    let profile = last_change.map(|change| &change.profile).or(before.profile)?.clone();
-    Some(UserProfileChanged { user, kind, profile, changed: Vec::new() })
+    Some(last_change.unwrap_or(before))
 }

@@ -1,8 +1,7 @@
 //! Users under review try to keep their access. The evidence must not call it gone while the naive model allows it.
 
 use super::*;
-use charter_events::{Affects, ChildTypes, Content, Effect, GrantId, ReviewedGrant, Timestamp};
-use charter_policy::AccessSource;
+use charter_events::{AccessSource, Affects, ChildTypes, Content, Effect, GrantId, ReviewedGrant, Timestamp};
 use charter_testkit::{Rng, model, short_or_full};
 
 const HOUR: u32 = 3_600;

@@ -27,8 +27,7 @@ impl CommandGenerator {
         self.world.given(|h| h.service(DIRECTORY));
         self.world.ok("root", issue(DIRECTORY, &["core.group.manage"], Scope::Global));
         for slug in ["bound", "excepted"] {
-            let created =
-                GroupCreated { group: ids::group(slug), slug: parsed(slug), name: ids::shown(slug) };
+            let created = GroupCreated::new(ids::group(slug), parsed(slug), ids::shown(slug));
             self.world.apply_by(&created.into(), &Actor::Service(user(DIRECTORY)));
             for member in ACTORS.into_iter().chain(NEWCOMERS).filter(|_| self.rng.percent(45)) {
                 self.world.ok("root", join(slug, member));

@@ -42,6 +42,7 @@ pub(super) const SENT_BY_OPERATOR: &[&str] = &[
     "installation.recover_administrator",
     "installation.setup",
     "installation.upsert_core_catalog",
+    "installation.change_format",
 ];
 
 impl CommandGenerator {
@@ -98,6 +99,7 @@ impl CommandGenerator {
         Some(match command {
             "installation.create" => CreateInstallation { name: ids::shown("Mine") }.into(),
             "installation.upsert_core_catalog" => UpsertCoreCatalog {}.into(),
+            "installation.change_format" => charter_commands::ChangeFormat {}.into(),
             "installation.setup" => Setup { user, profile: ids::profile(&name), has_password: true }.into(),
             "installation.recover_administrator" => {
                 RecoverAdministrator { user: self.person(), profile: None, has_password: true }.into()
@@ -342,7 +344,7 @@ impl CommandGenerator {
                 RecordBackup { taken: BackupTaken { head, hash, digest, asked_by } }.into()
             }
             "operations.record_restore" => {
-                let restored = BackupRestored { head, hash, digest };
+                let restored = BackupRestored { head, hash, digest, complete: false };
                 RecordRestore { restored, keeps_agents: false }.into()
             }
             "operations.correct_clock" => {

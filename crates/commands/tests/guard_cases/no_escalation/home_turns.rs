@@ -52,7 +52,7 @@ impl CommandGenerator {
         let keys: Vec<&str> = MANAGER.into_iter().chain(recovery).collect();
         self.world.given(|h| h.grant("provisioning", to_user(SERVICE).keys(keys.iter().copied())));
         let group = ids::group(PROVISIONED);
-        let created = GroupCreated { group, slug: parsed(PROVISIONED), name: ids::shown("Provisioned") };
+        let created = GroupCreated::new(group, parsed(PROVISIONED), ids::shown("Provisioned"));
         self.world.apply_by(&created.into(), &Actor::Service(user(SERVICE)));
         self.world.ok("root", to_group(group, &KEYS, on_folder("f0")));
     }

@@ -147,7 +147,7 @@ async fn head_locked_for_too_long_fails_only_commands() {
 }
 
 /// Adds the lease of an active server of an older build, which does not know one kind of event.
-async fn add_old_server(store: &MemoryStore, unknown: &str) -> Uuid {
+pub(super) async fn add_old_server(store: &MemoryStore, unknown: &str) -> Uuid {
     let fixture = Fixture::new().await;
     let known = fixture.control.servers().remove(0);
     let mut knows = known.event_types.clone();
@@ -186,7 +186,7 @@ async fn new_build_starts_beside_old_one_without_catalog_upgrade() {
 #[tokio::test]
 async fn new_event_kind_is_written_once_all_servers_know_it() {
     let store = MemoryStore::default();
-    let old = add_old_server(&store, "group.created.v1").await;
+    let old = add_old_server(&store, "group.created.v2").await;
     let fixture = Fixture::on_store(store.clone()).await;
     let admin = fixture.administrator("root").await;
     let alice = fixture.register_person(&admin, "alice").await;
@@ -195,7 +195,7 @@ async fn new_event_kind_is_written_once_all_servers_know_it() {
     assert_eq!(refused.code(), "upgrade_in_progress");
     let text = refused.to_string();
     assert!(text.contains(&old.to_string()) && text.contains("`0.0.9`"), "{text}");
-    assert!(text.contains("`group.created.v1`"), "{text}");
+    assert!(text.contains("`group.created.v2`"), "{text}");
     assert_eq!(fixture.control.head().offset, before);
     // Other commands in the same batch are not affected.
     let first = request(admin.clone(), SuspendUser { user: alice });
@@ -214,7 +214,7 @@ fn reactivate(user: charter_events::UserId) -> charter_commands::ReactivateUser 
 #[tokio::test]
 async fn vanished_old_server_counts_until_its_lease_expires() {
     let store = MemoryStore::default();
-    add_old_server(&store, "group.created.v1").await;
+    add_old_server(&store, "group.created.v2").await;
     let fixture = Fixture::on_store(store.clone()).await;
     let admin = fixture.administrator("root").await;
     fixture.clock.advance(Duration::from_micros(9_999_999));

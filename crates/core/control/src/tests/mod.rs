@@ -18,6 +18,7 @@ mod identity;
 mod linked_identities;
 mod log;
 mod name_search;
+mod old_format;
 mod one_time_links;
 mod previews;
 mod racing_servers;

@@ -1,8 +1,8 @@
 //! An undo is decided at the head, so changes that are made while it waits count.
 
 use super::fixture::{Fixture, group, group_id, request};
-use crate::{CommandError, UndoError};
-use charter_commands::{Code, NotUndoableReason, RenameGroup};
+use crate::UndoError;
+use charter_commands::{NotUndoableReason, RenameGroup};
 use charter_engine::RequestMeta;
 use charter_events::{Via, envelope::REASON_BYTES_MAX};
 use charter_store::memory::PausePoint as StorePoint;
@@ -67,28 +67,15 @@ async fn undo_succeeds_after_unrelated_changes_while_it_waited() {
 }
 
 #[tokio::test]
-async fn undo_reason_is_limited_to_the_remaining_bytes() {
+async fn undo_records_the_longest_reason_as_it_was_typed() {
     let fixture = Fixture::new().await;
     let admin = fixture.administrator("root").await;
     let made = fixture.submit(admin.clone(), group("g")).await.unwrap();
-    let prefix = format!("undoes {}: ", made.first);
-    let bytes_left = REASON_BYTES_MAX - prefix.len();
-    let undo = |bytes: usize| {
-        let meta = RequestMeta { reason: Some("x".repeat(bytes)), ..RequestMeta::new(Via::Api) };
-        fixture.control.undo(admin.clone(), made.first, meta)
-    };
-    match undo(bytes_left + 1).await {
-        Err(UndoError::Command(CommandError::Refused(refusal))) => {
-            assert_eq!((refusal.code, refusal.field.as_deref()), (Code::LimitExceeded, Some("reason")));
-            assert!(
-                refusal.detail.starts_with(&format!("at most {bytes_left} bytes: `{prefix}`")),
-                "{refusal:?}"
-            );
-        }
-        other => panic!("{other:?}"),
-    }
-    let receipt = undo(bytes_left).await.unwrap().receipt;
+    let reason = Some("x".repeat(REASON_BYTES_MAX));
+    let meta = RequestMeta { reason: reason.clone(), ..RequestMeta::new(Via::Api) };
+
+    let receipt = fixture.control.undo(admin, made.first, meta).await.unwrap().receipt;
+
     let event = fixture.control.events(made.last, 1).await.unwrap().remove(0);
-    assert_eq!(event.offset, receipt.first);
-    assert_eq!(event.command.reason, Some(prefix + &"x".repeat(bytes_left)));
+    assert_eq!((event.offset, event.command.reason), (receipt.first, reason));
 }

@@ -22,7 +22,7 @@ use crate::{
 };
 use charter_commands::{Code, Command, CommandEvents, Context, Refusal, decide};
 use charter_events::{CommandId, CommandMeta, Event, Hash, Head, Offset, StoredEvent, Timestamp};
-use charter_policy::{Caller, Policy};
+use charter_policy::{Caller, Policy, old_logs};
 use charter_store::{
     Append, Batch, Chain, ChainError, IdempotencyKey, IdempotencyRecord, READ_EVENTS_MAX, StoreError,
 };
@@ -236,6 +236,7 @@ impl StagedBatch {
             let decided =
                 cost.limit(&request.caller, || decide_at(inner, &self.policy, request, self.now))??;
             inner.servers.require_readable_by_all(&decided.events)?;
+            require_fitting_format(&self.policy, request, &decided.events)?;
             require_timeable(inner, &decided.events)?;
             let react = |listener: Arc<dyn Listener>| {
                 listener.decided(&self.policy, &request.caller, &decided.events, self.now)
@@ -433,6 +434,15 @@ fn idempotency_owner(caller: &Caller) -> String {
     }
 }
 
+fn require_fitting_format(policy: &Policy, request: &Request, events: &[Event]) -> Result<(), CommandError> {
+    if old_logs::needs_new_format(policy, request.caller.user(), request.meta.reason.as_deref(), events) {
+        let reason =
+            "this change needs the new format of the log, which begins once all servers run this release";
+        return Err(CommandError::UpgradeInProgress { reason: reason.to_owned() });
+    }
+    Ok(())
+}
+
 /// The credential was valid when the request arrived, and ended while it waited.
 fn credential_ended() -> CommandError {
     CommandError::Refused(Refusal::new(
@@ -472,7 +482,7 @@ pub(super) fn decide_at(
         .if_match(request.meta.if_match)
         .fresh_proof(has_fresh_proof)
         .recent_sign_in(credential.is_some_and(|credential| credential.has_recent_sign_in(now)))
-        .recorded_reason(request.meta.reason.as_deref());
+        .applied_set(request.meta.applied_set.as_ref());
     #[cfg(feature = "failpoints")]
     {
         context.disabled_guards = inner.config.disabled_guards;

@@ -11,7 +11,7 @@ pub(super) fn history(seed: u64) -> History {
     let mut builder = initial_builder(seed, Size::Small);
     builder.change_kind();
     let group = GroupId::ALL_PEOPLE;
-    let created = GroupBuiltInCreated { group, name: ids::shown("All people") };
+    let created = GroupBuiltInCreated::new(group, ids::shown("All people"));
     builder.step(vec![created.into()], Vec::new(), vec![exists(group.as_uuid())]);
     builder.share_with_all_people();
     for number in 0..builder.rng.between(2, 12) {

@@ -30,7 +30,7 @@ impl HistoryBuilder {
     /// Adds a group with about half of the users as members.
     pub(super) fn group(&mut self, slug: &str) {
         let group = self.id(2).into();
-        let event = GroupCreated { group, slug: parsed(slug), name: ids::shown(slug) };
+        let event = GroupCreated::new(group, parsed(slug), ids::shown(slug));
         self.step(vec![event.into()], Vec::new(), vec![exists(group.as_uuid())]);
         for user in self.existing_users() {
             if self.rng.percent(55) {

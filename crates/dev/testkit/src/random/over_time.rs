@@ -14,7 +14,7 @@ impl History {
     /// Generates a history for questions about periods. It can't be reordered or shrunk.
     pub fn over_time(seed: u64) -> Self {
         let mut builder = HistoryBuilder::with_initial_state(seed, Size::Long);
-        let all_people = GroupBuiltInCreated { group: GroupId::ALL_PEOPLE, name: ids::shown("All people") };
+        let all_people = GroupBuiltInCreated::new(GroupId::ALL_PEOPLE, ids::shown("All people"));
         builder.step(vec![all_people.into()], Vec::new(), Vec::new());
         for _ in 0..ROUNDS {
             match builder.rng.below(40) {

@@ -36,7 +36,6 @@ pub(super) fn table() -> String {
         escalation_seconds: _,
         access_requests_a_day: _,
         access_requests_need_reason: _,
-        writes_history_events: _,
     } = Limits::default();
     let rows = [
         ("levels of folders, with the object at the bottom", folder_depth_levels),

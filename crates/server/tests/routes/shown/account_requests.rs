@@ -81,7 +81,7 @@ impl World {
     }
 
     pub(super) fn renew_invitation(&mut self) -> Option<Sent> {
-        let sentence = "<by> ended all sessions and links of <user>, and may have made a new link";
+        let sentence = "<by> made a new invitation link for <user>, and was shown the link";
         self.about_user(&[Invited], "POST /invitations/<user>/resend", Value::Null, sentence)
     }
 
@@ -112,7 +112,6 @@ impl World {
         self.about_user(&[Active, Invited], "POST /users/<user>/copy-access", body, sentence)
     }
 
-    /// The history only counts the changes of a handover that has several events.
     pub(super) fn hand_over(&mut self) -> Option<Sent> {
         let mut body = json!({"email": format!("{}@example.org", self.log.len())});
         if self.gives_credentials() {
@@ -122,7 +121,7 @@ impl World {
             &[Active],
             "POST /users/<user>/handover",
             body,
-            "<by> handed over the account of <user> OR <by> made * changes",
+            "<by> handed over the account of <user>",
         )
     }
 
@@ -130,7 +129,7 @@ impl World {
         let user = self.any_user(&[Active, Suspended])?;
         let sentence = match self.facts.statuses[&user] {
             Active => "<by> suspended <user>",
-            _ => "<by> ended all sessions of the inactive user <user>, which counts as suspending them",
+            _ => "<by> also suspended the inactive user <user>",
         };
         Some(self.about(user, "POST /users/<user>/suspend", Value::Null, sentence))
     }
@@ -177,18 +176,10 @@ impl World {
             (Active, false) => "<by> suspended <user>",
             (Active, true) => "<by> suspended <user> OR <by> suspended <user>, with * more change*",
             _ => {
-                "<by> removed <user> from * OR <by> made * changes OR <by> ended all sessions of the inactive user *"
+                "<by> removed <user> from * OR <by> made * changes OR <by> also suspended the inactive user <user>"
             }
         };
-        // The log has the sign of an offboarding only once, until the user has been active again. Without the
-        // sign, the history tells what the command has taken from the user.
-        let sentence = match self.api.control.policy().has_left(user) {
-            true => {
-                "<by> offboarded <user> OR <by> ended all sessions of the inactive user <user>* OR \
-                 <by> removed <user> from * OR <by> revoked the grant to <user> * OR <by> made * changes"
-            }
-            false => "<by> offboarded <user>",
-        };
+        let sentence = "<by> offboarded <user>";
         let if_refused = Some(if_refused.replace("<user>", &self.named(user)));
         Some(Sent { if_refused, ..self.about(user, "POST /users/<user>/offboard", body, sentence) })
     }
@@ -199,7 +190,7 @@ impl World {
     }
 
     pub(super) fn send_reset_link(&mut self) -> Option<Sent> {
-        let sentence = "<by> ended all sessions and links of <user>, and may have made a new link";
+        let sentence = "<by> made a reset link for <user>, and was shown the link";
         let sent = self.about_user(&[Active], "POST /users/<user>/reset-link", Value::Null, sentence)?;
         Some(Sent { caller: Some(self.staff[2]), ..sent })
     }
@@ -208,13 +199,12 @@ impl World {
         self.use_link(
             Active,
             "/password/reset",
-            "the password of <user> was set* with a link that <maker> had made",
+            "the password of <user> was set with a link that <maker> had made",
         )
     }
 
     pub(super) fn end_sessions(&mut self) -> Option<Sent> {
-        let sentence = "<by> ended all sessions and links of <user>, and may have made a new link \
-                        OR <by> ended a session of <user>";
+        let sentence = "<by> ended all sessions of <user> OR <by> ended a session of <user>";
         self.about_user(&[Active, Invited, Suspended], "DELETE /users/<user>/sessions", Value::Null, sentence)
     }
 

@@ -102,7 +102,7 @@ deeds! {
     ];
     // The search has none of these parties. The tests of each feature check its entries in the history.
     _ "an operator" [
-        CreateInstallation UpsertCoreCatalog Setup RecoverAdministrator RecordRebuild RecordBackup RecordRestore
+        ChangeFormat CreateInstallation UpsertCoreCatalog Setup RecoverAdministrator RecordRebuild RecordBackup RecordRestore
         SkipEvent CorrectClock
     ];
     _ "a module" [

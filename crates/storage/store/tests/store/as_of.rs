@@ -11,7 +11,7 @@ use uuid::Uuid;
 fn group(number: u128) -> Event {
     let slug = format!("g{number}");
     let name = slug.parse().unwrap();
-    GroupCreated { group: Uuid::from_u128(number).into(), slug: slug.parse().unwrap(), name }.into()
+    GroupCreated::new(Uuid::from_u128(number).into(), slug.parse().unwrap(), name).into()
 }
 
 fn at(second: i64) -> Timestamp {

@@ -11,20 +11,31 @@ use super::{
     feature::{Feature, FoldContext},
 };
 use crate::{FoldError, Policy, digest::writer::DigestWriter};
-use charter_events::{AccessRequestEvent, AccessRequestId, AccessRequestOpened, GrantId, UserId};
+use charter_events::{
+    AccessRequestEvent, AccessRequestId, AccessRequestOpened, GrantId, HistoryGrantRestored, UserId,
+};
 use imbl::{OrdMap, OrdSet};
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 
 /// All requests, also those that have ended. A snapshot has only their list.
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
-#[serde(from = "Vec<Arc<AccessRequest>>", into = "Vec<Arc<AccessRequest>>")]
+#[serde(from = "Record", into = "Record")]
 pub(super) struct AccessRequests {
     all: OrdMap<AccessRequestId, Arc<AccessRequest>>,
     of_user: OrdSet<(UserId, AccessRequestId)>,
     /// The first request that each grant answered.
     of_grant: OrdMap<GrantId, AccessRequestId>,
     unfinished: OrdSet<AccessRequestId>,
+    /// The grants that undos have issued in place of a request's grant.
+    restored_grants: OrdSet<(AccessRequestId, GrantId)>,
+}
+
+/// What a snapshot has of the requests. The indexes follow from it.
+#[derive(Serialize, Deserialize)]
+struct Record {
+    requests: Vec<Arc<AccessRequest>>,
+    restored_grants: Vec<(AccessRequestId, GrantId)>,
 }
 
 impl AccessRequests {
@@ -41,6 +52,11 @@ impl AccessRequests {
             self.unfinished.remove(&id);
         }
         self.all.insert(id, request);
+    }
+
+    fn link_restored_grant(&mut self, request: AccessRequestId, grant: GrantId) {
+        self.of_grant.insert(grant, request);
+        self.restored_grants.insert((request, grant));
     }
 
     fn open(&mut self, asked: &AccessRequestOpened, context: FoldContext<'_>) -> Result<(), FoldError> {
@@ -65,17 +81,32 @@ impl AccessRequests {
     }
 }
 
-impl From<Vec<Arc<AccessRequest>>> for AccessRequests {
-    fn from(list: Vec<Arc<AccessRequest>>) -> Self {
+impl Policy {
+    /// Links a restored grant to the request that the original grant had answered, if there is one.
+    pub(crate) fn note_restored_grant(&mut self, restored: &HistoryGrantRestored) {
+        if let Some(request) = self.access_request_of_grant(restored.restores) {
+            self.features.access_requests.link_restored_grant(request, restored.grant);
+        }
+    }
+}
+
+impl From<Record> for AccessRequests {
+    fn from(record: Record) -> Self {
         let mut requests = Self::default();
-        list.into_iter().for_each(|request| requests.store(request));
+        record.requests.into_iter().for_each(|request| requests.store(request));
+        for (request, grant) in record.restored_grants {
+            requests.link_restored_grant(request, grant);
+        }
         requests
     }
 }
 
-impl From<AccessRequests> for Vec<Arc<AccessRequest>> {
+impl From<AccessRequests> for Record {
     fn from(requests: AccessRequests) -> Self {
-        requests.all.values().cloned().collect()
+        Self {
+            requests: requests.all.values().cloned().collect(),
+            restored_grants: requests.restored_grants.iter().copied().collect(),
+        }
     }
 }
 
@@ -110,8 +141,9 @@ impl Feature for AccessRequests {
             digest.id(asked.user.as_uuid());
             digest.text(&asked.reference);
             digest.debug(&(asked.object, asked.is_hidden, &asked.content, asked.seconds, asked.lapses_at));
-            digest
-                .optional(request.answer.as_ref(), |digest, answer| digest.debug(&(answer.by, answer.grant)));
+            digest.optional(request.answer.as_ref(), |digest, answer| {
+                digest.debug(&(answer.by, answer.grant))
+            });
             digest.optional(request.end, |digest, end| digest.debug(&end.lapse));
         }
     }

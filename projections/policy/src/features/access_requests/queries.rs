@@ -28,9 +28,16 @@ impl Policy {
         self.features.access_requests.unfinished.iter().filter_map(|id| self.access_request(*id))
     }
 
-    /// Returns the access request that a grant answered.
+    /// Returns the access request that a grant answered. A grant that an undo restored counts as the original grant.
     pub fn access_request_of_grant(&self, grant: GrantId) -> Option<AccessRequestId> {
         self.features.access_requests.of_grant.get(&grant).copied()
+    }
+
+    /// Returns the grants that undos have issued in place of a request's grant.
+    #[doc(hidden)]
+    pub fn restored_grants_of(&self, request: AccessRequestId) -> impl Iterator<Item = GrantId> {
+        let all_ids = (request, GrantId::from_u128(0))..=(request, GrantId::from_u128(u128::MAX));
+        self.features.access_requests.restored_grants.range(all_ids).map(|(_, grant)| *grant)
     }
 
     /// Returns the permissions that a role or a list of keys gives now.

@@ -3,10 +3,11 @@
 //! The entries name no object: those who read only the history of the scope may not see all that a review covers.
 
 use crate::{
-    Policy,
+    AccessReview, Policy,
     features::description::{Activity, AuditDetails, Operation, Target},
+    old_logs,
 };
-use charter_events::{AccessReviewEvent, AccessReviewStarted};
+use charter_events::{AccessReviewChecked, AccessReviewEvent, AccessReviewSettled, AccessReviewStarted};
 
 fn start_of<'a>(before: &'a Policy, event: AccessReviewEvent<'a>) -> Option<&'a AccessReviewStarted> {
     match event {
@@ -45,29 +46,35 @@ pub(super) fn details(before: &Policy, event: AccessReviewEvent<'_>) -> AuditDet
             .new_value("due_at", e.due_at.to_string())
             .new_value("without_memberships", e.without_memberships)
             .new_value("repeats", e.repeats),
-        AccessReviewEvent::Settled(e)
-            if before.access_review(e.review).is_some_and(|it| it.is_end_of_check(e)) =>
-        {
-            AuditDetails::of(format!("checked the members of groups and the changed roles in {review}"))
-        }
-        AccessReviewEvent::Settled(e)
-            if before.access_review(e.review).is_some_and(|it| it.has_all_outcomes()) =>
-        {
-            let is_kept = |item| before.access_review(e.review).is_some_and(|it| it.is_kept(item));
-            let remaining = items(e.unanswered.iter().filter(|it| !is_kept(it.item)).count());
-            AuditDetails::of(format!("checked what ended in {review}: access may remain for {remaining}"))
-        }
-        AccessReviewEvent::Settled(e) => {
-            let left = items(e.unanswered.len());
-            let summary =
-                format!("left {left} without an answer and revoked {} in {review}", e.revoked.len());
-            let asked_by = (!e.revoked.is_empty()).then_some(started.by);
-            AuditDetails { asked_by, ..AuditDetails::of(summary) }.new_value("ended", e.ended.len())
-        }
+        AccessReviewEvent::Settled(e) => before
+            .access_review(e.review)
+            .and_then(|known| of_old_check(known, e, &review))
+            .unwrap_or_else(|| {
+                let left = items(e.unanswered.len());
+                let summary =
+                    format!("left {left} without an answer and revoked {} in {review}", e.revoked.len());
+                let asked_by = (!e.revoked.is_empty()).then_some(started.by);
+                AuditDetails { asked_by, ..AuditDetails::of(summary) }.new_value("ended", e.ended.len())
+            }),
+        AccessReviewEvent::Checked(e) => of_check(e, &review),
         AccessReviewEvent::Closed(_) => AuditDetails::of(format!("closed {review}")),
     };
     let id = started.review.to_string();
     details.search_term(&id).new_value("review", id)
+}
+
+fn of_check(check: &AccessReviewChecked, review: &str) -> AuditDetails {
+    let remaining = items(check.still_has.len());
+    AuditDetails::of(format!("checked what ended in {review}: access may remain for {remaining}"))
+}
+
+fn of_old_check(before: &AccessReview, settled: &AccessReviewSettled, review: &str) -> Option<AuditDetails> {
+    if old_logs::reviews::is_end_of_check(before, settled) {
+        return Some(AuditDetails::of(format!(
+            "checked the members of groups and the changed roles in {review}"
+        )));
+    }
+    old_logs::reviews::check_in(before, settled).map(|check| of_check(&check, review))
 }
 
 fn items(count: usize) -> String {
@@ -83,6 +90,7 @@ pub(super) fn operation(before: &Policy, event: AccessReviewEvent<'_>) -> Operat
         AccessReviewEvent::Answered(_) => Activity::Other("Answer"),
         AccessReviewEvent::Reminded(_) => Activity::Other("Remind"),
         AccessReviewEvent::Settled(_) => Activity::Other("Settle"),
+        AccessReviewEvent::Checked(_) => Activity::Other("Check"),
         AccessReviewEvent::Closed(_) => Activity::Other("Close"),
     };
     let name = start_of(before, event).map(|started| started.name.clone());

@@ -4,14 +4,17 @@ mod audit;
 mod remaining;
 mod review;
 
-pub use remaining::{AccessSource, ROLE_GREW, RemainingAccess};
+pub use remaining::RemainingAccess;
 pub use review::{AccessReview, ReviewAnswer, ReviewClose, ReviewFault, ReviewOutcome};
 
 use super::{
     AuditDetails, Operation, UndoAdvice,
     feature::{Feature, FoldContext, as_entries},
 };
-use crate::{FoldError, Policy, digest::writer::DigestWriter};
+use crate::{
+    FoldError, Policy,
+    digest::writer::DigestWriter,
+};
 use charter_events::{AccessReviewEvent, AccessReviewId, Event, Offset, ReviewedMembership, RoleId};
 use imbl::OrdMap;
 use serde::{Deserialize, Serialize};
@@ -94,7 +97,9 @@ impl Feature for AccessReviews {
             digest.optional(review.closed, |digest, closed| digest.debug(&closed.by));
             for item in review.items() {
                 digest.debug(item);
-                review.remaining.get(&item.number).iter().for_each(|remaining| remaining.digest(digest));
+                review.remaining.get(&item.number).iter().for_each(|remaining| {
+                    digest.text(format!("RemainingAccess {{ sources: {:?} }}", remaining.sources))
+                });
                 digest.optional(review.outcome(item.number), |digest, outcome| {
                     digest.text(outcome.as_str());
                     digest.debug(&outcome.answer().map(|answer| answer.by));

@@ -1,11 +1,11 @@
 //! One access review. It follows from its own events alone, so its evidence is read with the same code.
 
 use super::RemainingAccess;
-use crate::features::feature::as_entries;
+use crate::{features::feature::as_entries, old_logs};
 use charter_events::{
-    AccessReviewAnswered, AccessReviewEvent, AccessReviewId, AccessReviewSettled, AccessReviewStarted,
-    AccessReviewTermsSet, CeilingSet, EventMeta, GroupId, Offset, Pattern, ReviewItem, ReviewedMembership,
-    RoleId, Timestamp, UserId,
+    AccessReviewAnswered, AccessReviewChecked, AccessReviewEvent, AccessReviewId, AccessReviewSettled,
+    AccessReviewStarted, AccessReviewTermsSet, CeilingSet, EventMeta, GroupId, Offset, Pattern, ReviewItem,
+    ReviewedMembership, RoleId, Timestamp, UserId,
 };
 use imbl::OrdMap;
 use serde::{Deserialize, Serialize};
@@ -34,8 +34,8 @@ pub struct AccessReview {
     ceilings: Arc<Vec<CeilingSet>>,
     #[serde(with = "as_entries")]
     pub(super) remaining: OrdMap<u32, RemainingAccess>,
-    /// How many events have recorded the check of the remaining access.
-    check_events: usize,
+    /// How many events have recorded that check in the format of old logs.
+    pub(crate) old_check_events: usize,
     /// What the roles contained that were changed or deleted while it was open.
     #[serde(with = "as_entries")]
     pub(super) earlier_roles: OrdMap<RoleId, Vec<Pattern>>,
@@ -145,9 +145,6 @@ pub enum ReviewFault {
 }
 
 impl AccessReview {
-    /// How many items one event of the check at the close covers. Stored evidence depends on this number.
-    pub const ITEMS_OF_CHECK_EVENT: usize = 200;
-
     /// Returns the review after its first event.
     pub fn new(started: AccessReviewStarted, meta: &EventMeta) -> Self {
         Self {
@@ -155,7 +152,7 @@ impl AccessReview {
             first_due_at: started.due_at,
             is_access_checked: false,
             remaining: OrdMap::new(),
-            check_events: 0,
+            old_check_events: 0,
             earlier_roles: OrdMap::new(),
             departures: OrdMap::new(),
             started,
@@ -194,8 +191,14 @@ impl AccessReview {
                 self.started.due_at = e.due_at;
                 self.terms = Some(e.clone());
             }
-            AccessReviewEvent::Settled(e) if self.has_all_outcomes() => self.record_remaining_access(e)?,
-            AccessReviewEvent::Settled(e) => self.settle(e)?,
+            AccessReviewEvent::Settled(e) => match old_logs::reviews::check_in(self, e) {
+                Some(check) => {
+                    self.old_check_events += 1;
+                    self.record_check(&check)?;
+                }
+                None => self.settle(e)?,
+            },
+            AccessReviewEvent::Checked(e) => self.record_check(e)?,
             AccessReviewEvent::CeilingsListed(e) => {
                 Arc::make_mut(&mut self.ceilings).extend_from_slice(&e.ceilings)
             }
@@ -230,13 +233,17 @@ impl AccessReview {
             .try_for_each(|it| self.record(&[it.item], &ReviewOutcome::Unanswered(it.cause.clone())))
     }
 
-    fn record_remaining_access(&mut self, e: &AccessReviewSettled) -> Result<(), ReviewFault> {
+    fn record_check(&mut self, e: &AccessReviewChecked) -> Result<(), ReviewFault> {
         self.is_access_checked = true;
-        self.check_events += 1;
-        for stayed in &e.unanswered {
-            self.item(stayed.item).ok_or(ReviewFault::WrongItem(stayed.item))?;
-            let cause = stayed.cause.as_deref().unwrap_or_default();
-            self.remaining.insert(stayed.item, RemainingAccess::from_cause(cause));
+        let remaining = e
+            .still_has
+            .iter()
+            .map(|it| (it.item, RemainingAccess { sources: it.sources.clone(), members: it.members }));
+        for (number, access) in
+            remaining.chain(e.role_grew.iter().map(|it| (*it, RemainingAccess::default())))
+        {
+            self.item(number).ok_or(ReviewFault::WrongItem(number))?;
+            self.remaining.insert(number, access);
         }
         Ok(())
     }
@@ -314,18 +321,7 @@ impl AccessReview {
 
     /// Whether an earlier release checked the remaining access, and ignored the members of groups and edits of roles.
     pub fn are_members_unchecked(&self) -> bool {
-        self.is_access_checked && self.check_events <= self.check_events_of_ended_items()
-    }
-
-    /// Whether the next event is the empty event that ends the check of the remaining access.
-    pub(super) fn is_end_of_check(&self, next: &AccessReviewSettled) -> bool {
-        self.is_access_checked
-            && next.unanswered.is_empty()
-            && self.check_events >= self.check_events_of_ended_items()
-    }
-
-    fn check_events_of_ended_items(&self) -> usize {
-        self.outcomes.values().filter(|outcome| outcome.is_end()).count().div_ceil(Self::ITEMS_OF_CHECK_EVENT)
+        self.old_check_events > 0 && !old_logs::reviews::has_covered_members(self)
     }
 
     /// Returns what a role contained at the start, if it has changed since. A role that was created later has its first

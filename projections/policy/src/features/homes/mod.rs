@@ -1,11 +1,8 @@
 //! Homes: folders that have groups and roles of their own. No check depends on them. They decide where the permissions
 //! to manage such a group or role are asked.
 
-mod customers;
 mod names;
 mod queries;
-
-pub use customers::{CUSTOMER_CEILING, CUSTOMER_MEMBERS};
 
 use super::{
     Activity, AuditDetails, FoldContext, Operation, Target, UndoAdvice,

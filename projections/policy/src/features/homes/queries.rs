@@ -1,7 +1,7 @@
 //! What belongs to a home.
 
 use crate::{Policy, work};
-use charter_events::{GroupId, ObjectId, RoleId, Scope, Slug, SlugInHome};
+use charter_events::{GroupId, ObjectId, Offset, RoleId, Scope, Slug, SlugInHome};
 use imbl::OrdMap;
 use std::ops::Bound;
 
@@ -62,6 +62,27 @@ impl Policy {
     /// Returns the roles of a home, in the order of their slugs.
     pub fn roles_of_home(&self, home: ObjectId) -> impl Iterator<Item = RoleId> {
         named_after(&self.roles.slugs, home).into_iter().map(|ix| self.role_id(ix))
+    }
+
+    /// Returns the homes that exist, in the order of their ids.
+    pub fn homes(&self) -> impl Iterator<Item = ObjectId> {
+        let declared = self.features.homes.declared_at.keys().copied().inspect(|_| work::count(1));
+        declared.filter(|home| self.type_of_object(*home).is_some())
+    }
+
+    /// Whether a command for a user must leave a customer a permanent holder of `core.grant.manage`.
+    pub fn keeps_administrator(&self, home: ObjectId) -> bool {
+        self.features.homes.rules.get(&home).is_some_and(|rule| rule.keeps_administrator)
+    }
+
+    /// Returns the last event that said whether a customer keeps an administrator.
+    pub fn home_rule_set_at(&self, home: ObjectId) -> Option<Offset> {
+        self.features.homes.rules.get(&home).map(|rule| rule.set_at)
+    }
+
+    /// Whether any customer was ever told to keep an administrator.
+    pub fn has_home_rules(&self) -> bool {
+        !self.features.homes.rules.is_empty()
     }
 
     /// Whether a folder has any group or role.

@@ -26,7 +26,7 @@ use charter_http_core::{
     request_context::{AuthenticatedRequest, PageRequest},
     response::{ApiResponse, ApiResult},
 };
-use charter_policy::Position;
+use charter_policy::{Approval, Position};
 use charter_store::{
     Filter,
     as_of::{AsOf, InvalidAsOf},
@@ -392,17 +392,21 @@ async fn text_filters(
 }
 
 /// If the text is the id of a request, returns the alternatives for the events of its grant, and for the answers about
-/// that grant in access reviews. Those events don't name the request.
+/// that grant in access reviews. Those events don't name the request. A grant that an undo restored counts too.
 fn filters_of_request(request: &AuthenticatedRequest, text: &str) -> Vec<Vec<Filter>> {
     let approval = Uuid::try_parse(text).ok().and_then(|id| request.policy.approval(id, Timestamp::MAX));
-    let Some(grant) = approval.and_then(|approval| approval.grant) else { return Vec::new() };
-    let of_reviews = request.policy.times_of_reviews(grant).into_iter().map(|time| {
+    let Some(Approval { request: id, grant: Some(grant), .. }) = approval else { return Vec::new() };
+    let mut grants = vec![grant];
+    grants.extend(request.policy.restored_grants_of(id.into()));
+    let of_reviews = grants.iter().flat_map(|grant| request.policy.times_of_reviews(*grant)).map(|time| {
         vec![
             Filter::Is("recorded_at", Value::Int(time.as_micros())),
             Filter::Is("event_type", Value::text("access_review.answered")),
         ]
     });
-    of_reviews.chain([vec![Filter::Is("grant_id", Value::Uuid(grant.as_uuid()))]]).collect()
+    of_reviews
+        .chain([vec![Filter::OneOf("grant_id", grants.iter().map(|grant| grant.as_uuid()).collect())]])
+        .collect()
 }
 
 /// Returns the users with a text in one of the names that entries show. No table has names of users, so they are

@@ -161,13 +161,18 @@ impl<'s> Reader<'s> {
                 | UserEvent::Reactivated(_)
                 | UserEvent::DeletionScheduled(_)
                 | UserEvent::DeletionCancelled(_)
-                | UserEvent::Erased(_),
+                | UserEvent::Erased(_)
+                | UserEvent::SuspendedAgain(_)
+                | UserEvent::Offboarded(_)
+                | UserEvent::HandedOver(_),
             )
             | Area::Credential(
                 CredentialEvent::PasswordChanged(_)
                 | CredentialEvent::TokenIssued(_)
                 | CredentialEvent::SessionEnded(_)
-                | CredentialEvent::SessionsEnded(_),
+                | CredentialEvent::SessionsEnded(_)
+                | CredentialEvent::LinkMade(_)
+                | CredentialEvent::LinkUsed(_),
             )
             | Area::Feature(_)
             | Area::Ceiling(_)

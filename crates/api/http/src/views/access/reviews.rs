@@ -4,9 +4,9 @@ use super::eligible_access;
 use crate::views::{UserNames, can_see_grant};
 use charter_api_types as dto;
 use charter_commands::access_reviews::Assignment;
-use charter_events::{AccessReviewId, CorePermission, Event, Scope, Subject, UserId};
+use charter_events::{AccessReviewId, AccessSource, CorePermission, Event, Scope, Subject, UserId};
 use charter_http_core::{budget::run_part, request_context::AuthenticatedRequest};
-use charter_policy::{AccessSource, ContentView, GrantView, RemainingAccess};
+use charter_policy::{ContentView, GrantView, RemainingAccess};
 use std::{
     cmp::Reverse,
     collections::{BTreeMap, BTreeSet},

@@ -42,7 +42,9 @@ pub(super) fn may_cause(act: &AcceptedCommand<'_>, caller: UserId, event: Access
         AccessReviewEvent::Started(e) => {
             e.by == caller && (is_administrator() || owns_home_around(Some(e.scope)))
         }
-        AccessReviewEvent::ItemsListed(_) | AccessReviewEvent::CeilingsListed(_) => may_run_reviews(),
+        AccessReviewEvent::ItemsListed(_)
+        | AccessReviewEvent::CeilingsListed(_)
+        | AccessReviewEvent::Checked(_) => may_run_reviews(),
         AccessReviewEvent::Answered(e) => e.by == caller,
         AccessReviewEvent::TermsSet(e) => e.by == caller && may_run_reviews(),
         AccessReviewEvent::Reminded(_) => false,

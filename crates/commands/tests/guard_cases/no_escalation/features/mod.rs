@@ -12,7 +12,7 @@ mod modules;
 use super::gain_oracle::AcceptedCommand;
 use crate::random_commands::CommandGenerator;
 use charter_commands::{Command, DeclareHome};
-use charter_events::{FeatureEvent, ObjectId, UserId};
+use charter_events::{FeatureEvent, KeeperEvent, ObjectId, UserId};
 
 /// For each feature, the commands that only the server sends.
 pub(super) const SENT_BY_SYSTEM: &[&[&str]] = &[
@@ -46,8 +46,11 @@ pub(super) fn may_cause(act: &AcceptedCommand<'_>, caller: UserId, event: Featur
         FeatureEvent::AccessRequest(event) => access_requests::may_cause(act, caller, event),
         FeatureEvent::AccessReview(event) => access_reviews::may_cause(act, caller, event),
         FeatureEvent::Factor(event) => factors::may_cause(act, caller, event),
-        FeatureEvent::Keeper(_) => act.caller_has_permanently("core.user.vouch"),
+        FeatureEvent::Keeper(KeeperEvent::Distrusted(e)) => e.keeper == caller,
+        FeatureEvent::Keeper(KeeperEvent::Replaced(_)) => act.caller_has_permanently("core.user.vouch"),
         // This search has no caller of an integration: `integrations` is the search for those.
-        FeatureEvent::Integration(_) | FeatureEvent::Home(_) => act.has_permanently(caller, "*"),
+        FeatureEvent::Integration(_) | FeatureEvent::Home(_) | FeatureEvent::Customer(_) => {
+            act.has_permanently(caller, "*")
+        }
     }
 }

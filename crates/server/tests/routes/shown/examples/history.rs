@@ -16,7 +16,7 @@ async fn history_says_whose_link_set_a_password() {
 
     let printed = site.run("audit --subject bob").await;
 
-    assert_has(&printed, "hana ended all sessions and links of bob, and may have made a new link");
+    assert_has(&printed, "hana made a reset link for bob, and was shown the link");
     assert_has(&printed, "the password of bob was set with a link that hana had made");
 }
 
