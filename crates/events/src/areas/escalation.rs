@@ -7,7 +7,7 @@ use crate::{
 use uuid::Uuid;
 
 /// The conditions of an eligibility.
-#[derive(Clone, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields)]
 pub struct EscalationRules {
@@ -36,43 +36,6 @@ pub struct EscalationRules {
     /// Whether the requester and the approvers need a fresh proof of who they are, which a token can't give.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub requires_proof: bool,
-}
-
-/// The digest of a policy covers this text. It leaves out an unused member that earlier builds lack, so that the
-/// digests of their logs stay the same.
-impl std::fmt::Debug for EscalationRules {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        let Self {
-            max_seconds,
-            reason_pattern,
-            ticket_required,
-            approvers,
-            approvals,
-            denials,
-            pending_seconds,
-            activation_seconds,
-            cooldown_seconds,
-            extensions,
-            break_glass,
-            requires_proof,
-        } = self;
-        let mut text = f.debug_struct("EscalationRules");
-        text.field("max_seconds", max_seconds)
-            .field("reason_pattern", reason_pattern)
-            .field("ticket_required", ticket_required)
-            .field("approvers", approvers)
-            .field("approvals", approvals)
-            .field("denials", denials)
-            .field("pending_seconds", pending_seconds)
-            .field("activation_seconds", activation_seconds)
-            .field("cooldown_seconds", cooldown_seconds)
-            .field("extensions", extensions)
-            .field("break_glass", break_glass);
-        if *requires_proof {
-            text.field("requires_proof", requires_proof);
-        }
-        text.finish()
-    }
 }
 
 payload! {

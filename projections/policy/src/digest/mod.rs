@@ -5,9 +5,9 @@
 //! indexes nor on the order of valid events. It leaves out when and at which offset something was recorded, with one
 //! exception: the offset at which all sessions of a user ended, because sessions are checked against it.
 //!
-//! The `Debug` text of some types is part of the digest. Renaming such a type, a field or a variant changes the digests
-//! of existing logs.
+//! All releases compute the same digest of a log, so a digest that an operator has stored can still be compared.
 
+pub(crate) mod fields;
 pub(crate) mod writer;
 
 use crate::{
@@ -76,10 +76,10 @@ impl Policy {
     }
 
     fn digest_escalations(&self, digest: &mut DigestWriter) {
-        self.eligibilities().for_each(|eligibility| digest.debug(eligibility));
+        self.eligibilities().for_each(|eligibility| digest.fields(eligibility));
         for escalation in self.escalations() {
             digest.id(escalation.id.as_uuid());
-            digest.debug(&(
+            digest.fields(&(
                 escalation.recorded.as_str(),
                 escalation.ends_at.as_micros(),
                 escalation.approvals.len(),
@@ -94,7 +94,7 @@ impl Policy {
         for link in self.escalations.links() {
             digest.id(link.cluster.as_uuid());
             digest.id(link.user.as_uuid());
-            digest.debug(&link.tag);
+            digest.fields(&link.tag);
         }
     }
 
@@ -118,15 +118,15 @@ impl Policy {
         for permission in self.permissions() {
             digest.text(permission.key.as_str());
             digest.text(permission.description.as_str());
-            digest.debug(&permission.object_types);
+            digest.fields(&permission.object_types);
             digest.number(u64::from(permission.deprecated));
         }
         let mut types: Vec<_> = self.object_types().collect();
         types.sort_by(|a, b| a.definition.name.cmp(&b.definition.name));
-        digest.debug(&types);
+        digest.fields(&types);
         // Nothing is added without container types, so that the digests of earlier releases stay valid.
         for name in &self.catalog.container_types.registered {
-            digest.debug(&("container", name));
+            digest.fields(&("container", name));
         }
         digest.number(self.catalog.revisions.len() as u64);
         for (namespace, revision) in &self.catalog.revisions {
@@ -139,22 +139,22 @@ impl Policy {
         let Some(role) = self.roles.get(ix) else { return };
         digest.text(role.slug.as_str());
         digest.text(role.name.as_str());
-        digest.debug(&(role.scope, role.seeded));
+        digest.fields(&(role.scope, role.seeded));
         digest.number(role.permissions.len() as u64);
         role.permissions.iter().for_each(|pattern| digest.text(pattern.as_str()));
     }
 
     fn digest_user(&self, digest: &mut DigestWriter, ix: UserIx) {
         let Some(user) = self.users.get(ix) else { return };
-        digest.debug(&(user.kind, user.status, user.before_deletion, user.has_password));
-        digest.debug(&(user.erase_at, user.sessions_ended));
+        digest.fields(&(user.kind, user.status, user.before_deletion, user.has_password));
+        digest.fields(&(user.erase_at, user.sessions_ended));
         digest.optional(user.profile.as_ref(), |digest, profile| {
             digest.bytes(profile.sealed.as_bytes());
             let SealedProfile { username, login_name, external_id, identity, sealed: _ } = profile;
             match identity {
                 // Leave an absent identity out of the hash, so that digests from before identities existed still match.
-                None => digest.debug(&(username, login_name, external_id)),
-                Some(identity) => digest.debug(&(username, login_name, external_id, identity)),
+                None => digest.fields(&(username, login_name, external_id)),
+                Some(identity) => digest.fields(&(username, login_name, external_id, identity)),
             }
         });
     }
@@ -226,7 +226,7 @@ impl Policy {
             digest.id(id.as_uuid());
             digest.id(self.users.ids.id(token.user.0));
             digest.text(token.name.as_str());
-            digest.debug(&(token.expires_at, token.mask.as_deref()));
+            digest.fields(&(token.expires_at, token.mask.as_deref()));
         }
         digest.number(self.credentials.ended.len() as u64);
         for (id, (user, expires_at)) in &self.credentials.ended {

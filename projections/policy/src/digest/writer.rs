@@ -1,5 +1,6 @@
 //! The encoding of values in the digest of a policy.
 
+use super::fields::Fields;
 use crate::containers::intern::Interner;
 use sha2::{Digest, Sha256};
 use uuid::Uuid;
@@ -22,8 +23,8 @@ impl DigestWriter {
         self.bytes(text.as_ref().as_bytes());
     }
 
-    pub(crate) fn debug(&mut self, value: &impl std::fmt::Debug) {
-        self.text(format!("{value:?}"));
+    pub(crate) fn fields(&mut self, value: &impl Fields) {
+        self.text(value.text());
     }
 
     pub(crate) fn number(&mut self, number: u64) {

@@ -59,7 +59,7 @@ impl Feature for Factors {
                 digest.tagged("factor", factor.id.as_uuid());
                 digest.id(user.as_uuid());
                 digest.text(factor.kind.as_str());
-                digest.debug(&factor.makers);
+                digest.fields(&factor.makers);
             }
         }
     }

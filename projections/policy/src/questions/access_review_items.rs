@@ -180,7 +180,7 @@ impl CeilingDigests {
         let mut all = Self::default();
         for ceiling in policy.ceilings() {
             let mut digest = DigestWriter::default();
-            digest.debug(&(ceiling.scope, &ceiling.permissions, &ceiling.binds, &ceiling.excepts));
+            digest.fields(&(ceiling.scope, &ceiling.permissions, &ceiling.binds, &ceiling.excepts));
             let terms = digest.finish();
             all.at.entry(ceiling.scope).or_default().push(terms);
             for outer in scopes_above(policy, ceiling.scope) {
@@ -252,7 +252,7 @@ impl Fingerprints<'_> {
         let policy = self.policy;
         match part {
             Part::Holders(Subject::User(user)) => {
-                digest.debug(&policy.user(user).map(|it| (it.kind, it.status)));
+                digest.fields(&policy.user(user).map(|it| (it.kind, it.status)));
                 self.write_groups_in_ceilings(user, digest);
             }
             Part::Holders(Subject::Group(group)) => {
@@ -284,7 +284,7 @@ impl Fingerprints<'_> {
                 }
             }),
             Part::Eligibility(id) => digest.optional(policy.eligibility(id), |digest, eligibility| {
-                digest.debug(eligibility);
+                digest.fields(eligibility);
                 self.write_ceilings(eligibility.scope, digest);
                 digest.bytes(&self.of_part(Part::Role(eligibility.role)));
             }),
@@ -297,7 +297,7 @@ impl Fingerprints<'_> {
                 let mut exceptions: Vec<_> = policy.ceilings_excepting(group).collect();
                 exceptions.sort_by_key(|it| it.ceiling);
                 for it in exceptions {
-                    digest.debug(&(it.scope, it.permissions, it.binds));
+                    digest.fields(&(it.scope, it.permissions, it.binds));
                 }
             }
         }

@@ -140,11 +140,11 @@ impl Feature for AccessRequests {
             digest.tagged("access request", asked.request.as_uuid());
             digest.id(asked.user.as_uuid());
             digest.text(&asked.reference);
-            digest.debug(&(asked.object, asked.is_hidden, &asked.content, asked.seconds, asked.lapses_at));
+            digest.fields(&(asked.object, asked.is_hidden, &asked.content, asked.seconds, asked.lapses_at));
             digest.optional(request.answer.as_ref(), |digest, answer| {
-                digest.debug(&(answer.by, answer.grant))
+                digest.fields(&(answer.by, answer.grant))
             });
-            digest.optional(request.end, |digest, end| digest.debug(&end.lapse));
+            digest.optional(request.end, |digest, end| digest.fields(&end.lapse));
         }
     }
 

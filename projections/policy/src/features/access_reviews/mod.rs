@@ -13,7 +13,10 @@ use super::{
 };
 use crate::{
     FoldError, Policy,
-    digest::writer::DigestWriter,
+    digest::{
+        fields::{Fields, record},
+        writer::DigestWriter,
+    },
 };
 use charter_events::{AccessReviewEvent, AccessReviewId, Event, Offset, ReviewedMembership, RoleId};
 use imbl::OrdMap;
@@ -90,19 +93,19 @@ impl Feature for AccessReviews {
     fn digest(&self, digest: &mut DigestWriter) {
         for review in self.all.values() {
             digest.tagged("access review", review.id().as_uuid());
-            digest.debug(&review.started);
-            review.terms.iter().for_each(|terms| digest.debug(terms));
-            review.ceilings().iter().for_each(|ceiling| digest.debug(ceiling));
+            digest.fields(&review.started);
+            review.terms.iter().for_each(|terms| digest.fields(terms));
+            review.ceilings().iter().for_each(|ceiling| digest.fields(ceiling));
             digest.number(review.next_step().into());
-            digest.optional(review.closed, |digest, closed| digest.debug(&closed.by));
+            digest.optional(review.closed, |digest, closed| digest.fields(&closed.by));
             for item in review.items() {
-                digest.debug(item);
+                digest.fields(item);
                 review.remaining.get(&item.number).iter().for_each(|remaining| {
-                    digest.text(format!("RemainingAccess {{ sources: {:?} }}", remaining.sources))
+                    digest.text(record("RemainingAccess", &[("sources", remaining.sources.text())]))
                 });
                 digest.optional(review.outcome(item.number), |digest, outcome| {
                     digest.text(outcome.as_str());
-                    digest.debug(&outcome.answer().map(|answer| answer.by));
+                    digest.fields(&outcome.answer().map(|answer| answer.by));
                 });
             }
         }

@@ -194,7 +194,7 @@ impl Feature for Agents {
             digest.optional(agent.credential.as_ref(), |digest, held| {
                 digest.bytes(held.certificate.fingerprint.as_bytes());
                 digest.optional(held.superseded, |digest, old| digest.bytes(old.fingerprint.as_bytes()));
-                digest.debug(&(held.suspended, held.rotation_requested));
+                digest.fields(&(held.suspended, held.rotation_requested));
             });
             for job in &agent.jobs {
                 digest.text(job.state.as_str());

@@ -86,7 +86,7 @@ impl Feature for Apps {
             digest.number(deploys.sequence());
             digest.number(deploys.started.len() as u64);
             for started in &deploys.started {
-                digest.debug(&(&started.version, started.sequence, started.rollback));
+                digest.fields(&(&started.version, started.sequence, started.rollback));
                 digest.id(started.requested_by.as_uuid());
             }
         }

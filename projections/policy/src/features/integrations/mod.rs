@@ -58,7 +58,7 @@ impl Feature for Integrations {
             digest.tagged("integration", service.as_uuid());
             digest.text(integration.name.as_str());
             digest.id(integration.folder.as_uuid());
-            digest.debug(&(&integration.acts_for, integration.quota, integration.is_being_removed));
+            digest.fields(&(&integration.acts_for, integration.quota, integration.is_being_removed));
         }
         let users = self.users.iter().map(|(id, service)| (id.as_uuid(), service));
         let groups = self.groups.iter().map(|(id, service)| (id.as_uuid(), service));

@@ -75,7 +75,7 @@ impl Feature for Modules {
             digest.text(name.as_str());
             digest.bytes(module.release.digest.as_bytes());
             digest.optional(module.host.as_ref(), |digest, host| digest.id(host.server));
-            digest.debug(&(&module.connection, &module.uninstall));
+            digest.fields(&(&module.connection, &module.uninstall));
         }
     }
 
