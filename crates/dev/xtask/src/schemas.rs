@@ -1,7 +1,7 @@
 //! `event-schemas/`: one JSON Schema for each version of each event type, and `index.json`.
 //!
 //! The schemas come from the registry. The schema of a frozen version is kept under `frozen/`, as last released.
-//! The registry's current schema may only add optional members to it.
+//! The registry's current schema may differ from it only in descriptions.
 
 use crate::{frozen_schemas, tree::root};
 use anyhow::{Context, anyhow};
@@ -19,7 +19,7 @@ use std::{
 pub(crate) enum Task {
     /// No additional work.
     Write,
-    /// Freezes every version, including the optional members that a frozen version has gained.
+    /// Freezes every version.
     Freeze,
 }
 
@@ -45,7 +45,7 @@ struct IndexVersion {
     example: String,
     /// SHA-256 of the schema's file.
     sha256: String,
-    /// Whether it may only gain optional members from now on.
+    /// Whether it is released, and so never changes.
     frozen: bool,
 }
 
