@@ -15,7 +15,7 @@ import time
 import urllib.request
 from datetime import UTC, datetime, timedelta
 from pathlib import Path
-from typing import Any
+from typing import Any, NamedTuple, Protocol
 from uuid import UUID
 
 import nats
@@ -30,10 +30,31 @@ ACTOR_KINDS = {"user": 1, "service": 2, "module": 3, "system": 4}
 VIAS = {"api": 1, "cli": 2, "module": 3, "import": 4, "system": 5}
 
 
-def handle(command: list[Event]) -> None:
-    """Put your own work here. It gets all events of one command, and after a crash it may get them again."""
-    for event in command:
-        print(json.dumps(event), flush=True)
+class Position(NamedTuple):
+    """The last event that was handled."""
+
+    log_id: str
+    offset: int
+    hash: str
+
+
+class Handler(Protocol):
+    def position(self) -> Position | None: ...
+
+    def handle(self, command: list[Event], position: Position) -> None: ...
+
+
+class Printer:
+    def position(self) -> Position | None:
+        return Position(**json.loads(POSITION_FILE.read_text())) if POSITION_FILE.exists() else None
+
+    def handle(self, command: list[Event], position: Position) -> None:
+        """Put your own work here. It gets all events of one command, and after a crash it may get them again."""
+        for event in command:
+            print(json.dumps(event), flush=True)
+        draft = POSITION_FILE.with_suffix(".new")
+        draft.write_text(json.dumps(position._asdict()))
+        draft.replace(POSITION_FILE)
 
 
 def sha256(data: bytes) -> bytes:
@@ -93,17 +114,17 @@ def get(path: str, version_min: int = 0) -> bytes:
 
 
 class Consumer:
-    def __init__(self) -> None:
+    def __init__(self, handler: Handler) -> None:
+        self.handler = handler
         self.log_id = UUID(json.loads(get("/log"))["log_id"])
         self.offset = 0
         self.hash = "00" * 32
         self.command: list[Event] = []
-        if POSITION_FILE.exists():
-            saved = json.loads(POSITION_FILE.read_text())
-            if UUID(saved["log_id"]) != self.log_id:
+        if saved := handler.position():
+            if UUID(saved.log_id) != self.log_id:
                 sys.exit("the server has another log than the one that was read before")
-            self.offset = saved["offset"]
-            self.hash = saved["hash"]
+            self.offset = saved.offset
+            self.hash = saved.hash
 
     def accept(self, event: Event) -> None:
         if event["offset"] <= self.offset:
@@ -117,11 +138,8 @@ class Consumer:
     def finish_command(self) -> None:
         if not self.command or len(self.command) < self.command[0]["command_size"]:
             return
-        handle(self.command)
+        self.handler.handle(self.command, Position(str(self.log_id), self.offset, self.hash))
         self.command = []
-        draft = POSITION_FILE.with_suffix(".new")
-        draft.write_text(json.dumps({"log_id": str(self.log_id), "offset": self.offset, "hash": self.hash}))
-        draft.replace(POSITION_FILE)
 
     def read_message(self, body: bytes) -> None:
         try:
@@ -145,8 +163,8 @@ class Consumer:
                 self.finish_command()
 
 
-async def follow(until: float) -> None:
-    consumer = Consumer()
+async def follow(handler: Handler, until: float) -> None:
+    consumer = Consumer(handler)
     stream = f"CHARTER_{consumer.log_id.hex}"
     async with await nats.connect(os.environ["CHARTER_NATS_URL"]) as connection:
         jetstream = connection.jetstream()
@@ -171,7 +189,11 @@ async def follow(until: float) -> None:
                 confirmed_at = time.monotonic()
 
 
-if __name__ == "__main__":
-    parser = argparse.ArgumentParser(description=__doc__)
+def run(handler: Handler) -> None:
+    parser = argparse.ArgumentParser(description=sys.modules["__main__"].__doc__)
     parser.add_argument("--until", type=int, default=math.inf, metavar="OFFSET", help="end after this event")
-    asyncio.run(follow(parser.parse_args().until))
+    asyncio.run(follow(handler, parser.parse_args().until))
+
+
+if __name__ == "__main__":
+    run(Printer())

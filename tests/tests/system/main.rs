@@ -13,6 +13,7 @@ mod authzen;
 mod clocks;
 mod conditional_append;
 mod configuration;
+mod consumer_projection;
 #[cfg(test)]
 mod decision_log;
 #[cfg(test)]

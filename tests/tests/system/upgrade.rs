@@ -9,6 +9,7 @@ mod factors;
 mod features;
 mod leavers;
 mod marks;
+mod old_format;
 mod one_time_code;
 mod oversight;
 mod scheduled_backups;
