@@ -5,7 +5,14 @@ use super::world::{Sent, World};
 use charter_commands::Command;
 
 macro_rules! deeds {
-    ($($weight:literal $deed:ident => $build:ident [$($command:ident)*];)+ $(_ $why:literal [$($other:ident)+];)+) => {
+    (
+        $($weight:literal $deed:ident => $build:ident [$($command:ident)*];)+
+        rare [$($rare:ident)+];
+        $(_ $why:literal [$($other:ident)+];)+
+    ) => {
+        /// The commands with which each world ends.
+        pub(super) const RARE: &[&str] = &[$(stringify!($rare)),+];
+
         #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
         pub(super) enum Deed { $($deed),+ }
 
@@ -27,6 +34,7 @@ macro_rules! deeds {
             const fn of(command: &Command) -> Result<Self, &'static str> {
                 match command {
                     $($(Command::$command(_) => Ok(Self::$deed),)*)+
+                    $(Command::$rare(_))|+ => Err("`rare_commands.rs`"),
                     $($(Command::$other(_))|+ => Err($why),)+
                 }
             }
@@ -95,32 +103,27 @@ deeds! {
     1 IssueBootstrapToken => issue_bootstrap_token [IssueBootstrapToken];
     1 RotateKeys => rotate_keys [RotateKeys];
 
+    rare [
+        RemovePermissions RemoveNamespace RemoveObjectType KeepToken RenewToken AcceptAccounts ConfirmIdentity AddFactor
+        RemoveFactors EndSession StateRevision StartSync RepairDifferences ApplyGuardedChanges ConfirmRows
+        RemoveIntegration LinkCluster InstallModule UpgradeModule RecordModuleAction RequestUninstall AbandonUninstall
+        EnrollAgent QueueJob CancelJob RequestRotation RevokeAgent StartDeploy SkipEvent RecoverAdministrator
+        CorrectClock
+    ];
+
     // The search lets time pass, and then expects one of the sentences in `OF_TIME`.
     _ "the server" [
         ExpireGrants ExpireEscalations LapseAccessRequests EraseUser RepeatAccessReview RemindReviewers
         SettleAccessReview
     ];
-    // The search has none of these parties. The tests of each feature check its entries in the history.
-    _ "an operator" [
-        ChangeFormat CreateInstallation UpsertCoreCatalog Setup RecoverAdministrator RecordRebuild RecordBackup RecordRestore
-        SkipEvent CorrectClock
-    ];
-    _ "a module" [
-        InstallModule UpgradeModule AssignModule ReportModule RecordModuleAction RequestUninstall AbandonUninstall
-        ContinueUninstall RemovePermissions RemoveNamespace RemoveObjectType
-    ];
-    _ "an agent" [
-        EnrollAgent RequestRotation RevokeAgent ReportAgent DisconnectAgent RecordSupersededUse QueueJob CancelJob
-        EndQueuedJobs
-    ];
-    _ "a node" [StartDeploy RecordSwitch];
-    _ "a cluster" [ReportDirectEscalation ConfirmEscalationEnd LinkCluster];
+    // Only programs send these commands. The tests of each feature check its entries in the history.
+    _ "a server that starts" [ChangeFormat CreateInstallation UpsertCoreCatalog Setup];
+    _ "a server that has finished an operation" [RecordRebuild RecordBackup RecordRestore];
+    _ "the host of modules" [AssignModule ReportModule ContinueUninstall];
+    _ "the host of agents" [ReportAgent DisconnectAgent RecordSupersededUse EndQueuedJobs];
+    _ "the host of deploys" [RecordSwitch];
+    _ "a cluster" [ReportDirectEscalation ConfirmEscalationEnd];
     _ "a webhook" [RecordNotified];
-    _ "an application" [RemoveIntegration StateRevision ApplyGuardedChanges RepairDifferences RenewToken
-        StartSync ConfirmRows];
-    _ "an identity provider" [ConfirmIdentity];
-    _ "the successor of an administrator" [AcceptAccounts KeepToken];
-    _ "a user with a second factor or a browser" [AddFactor RemoveFactors EndSession];
 }
 
 pub(super) const OF_TIME: [&str; 7] = [

@@ -13,13 +13,14 @@ mod facts;
 mod oversight_requests;
 mod planted;
 mod previews;
+mod rare_commands;
 mod sentences;
 mod views;
 mod world;
 
 use charter_testkit::short_or_full;
 use deeds::Deed;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use world::World;
 
 const COMMANDS_PER_WORLD: usize = 250;
@@ -41,6 +42,8 @@ enum Shown {
 struct Tally {
     /// How many commands of each kind wrote events.
     done: BTreeMap<Deed, usize>,
+    /// The rare commands that were accepted.
+    rare: BTreeSet<&'static str>,
     faults: BTreeMap<Shown, Vec<String>>,
 }
 
@@ -77,6 +80,8 @@ async fn all_that_is_shown_equals_the_naive_model() {
     tally.assert_no_faults();
     let missing: Vec<&Deed> = Deed::ALL.iter().filter(|deed| !tally.done.contains_key(deed)).collect();
     assert!(missing.len() <= short_or_full(8, 0), "these were never accepted: {missing:?}");
+    let missing: Vec<_> = deeds::RARE.iter().filter(|name| !tally.rare.contains(*name)).collect();
+    assert!(missing.is_empty(), "`rare_commands.rs` does not send {missing:?}");
 }
 
 /// In these worlds, an exception holds anyway for a line's active user, and not for its invited user.

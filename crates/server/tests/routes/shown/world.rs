@@ -78,7 +78,7 @@ pub(super) struct World {
     pub(super) feed_cursor: String,
     pub(super) name_count: u32,
     tokens: BTreeMap<UserId, String>,
-    tally: Tally,
+    pub(super) tally: Tally,
     planted: Option<Shown>,
     seed: u64,
     read_up_to: Offset,
@@ -223,7 +223,7 @@ impl World {
         self.seed % 4 == 1
     }
 
-    async fn new_session_of(&mut self, user: UserId) -> String {
+    pub(super) async fn new_session_of(&mut self, user: UserId) -> String {
         let body = json!({"username": self.facts.name(user), "password": PASSWORD});
         let session = self.api.call("POST", "/session").json(&body).send().await.ok(201);
         self.read_log("").await;
@@ -269,7 +269,7 @@ impl World {
     }
 
     /// Brings the facts to the head of the log.
-    async fn read_log(&mut self, username: &str) {
+    pub(super) async fn read_log(&mut self, username: &str) {
         while self.read_up_to < self.api.head() {
             for stored in self.api.control.events(self.read_up_to, 1_000).await.unwrap() {
                 if stored.command_index == 0 {
@@ -331,8 +331,9 @@ impl World {
     }
 
     pub(super) async fn end(mut self) -> Tally {
-        self.compare_sentences().await;
         self.compare_periods().await;
+        self.send_rare_commands().await;
+        self.compare_sentences().await;
         self.api.control.stop_tasks().await;
         self.tally
     }
