@@ -21,6 +21,26 @@ def create_users_and_documents(client: Charter) -> dict[str, str]:
     return dict(zip(USERS + DOCUMENTS, [result.id for result in client.apply(changes) if result.id], strict=True))
 
 
+def expect_repair_beside_new_group(server: Server, token: str) -> None:
+    """A repair, as sync sends it, removes a share although the new group in the same request has to wait."""
+    folder: Change = {"object": {"type": "folder", "external_id": "guests", "parent": "folder:wiki"}}
+    page: Change = {"object": {"type": "page", "external_id": "menu", "parent": "folder:guests"}}
+    share: Change = {"grant": {"subject": "user:guest", "scope": "page:menu", "permissions": [PERMISSION]}}
+    group: Change = {"group": {"slug": "new"}}
+    with connect(server, token) as client:
+        client.apply([{"user": {"external_id": "guest"}}, folder, page, share])
+        expect(client.can("guest", PERMISSION, "page:menu"), "The guest has no access to lose.")
+        client.compare(
+            lambda: [page, group],
+            container="folder:guests",
+            kinds=["grant"],
+            repair=True,
+            allow_empty=True,
+            spare_seconds=0,
+        )
+        expect(not client.can("guest", PERMISSION, "page:menu"), "A new group has held up a revocation.")
+
+
 def lengthen_history(client: Charter) -> None:
     """Creates and deletes documents, so that new tables take a while to build."""
     for batch in range(10):

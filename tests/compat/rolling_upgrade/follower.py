@@ -1,4 +1,4 @@
-"""A follower of the old release, which runs through the whole upgrade without a restart."""
+"""A follower of the new release, which runs through the whole upgrade without a restart."""
 
 import json
 from contextlib import ExitStack

@@ -11,6 +11,7 @@ from pathlib import Path
 from typing import Any
 
 import application
+import log_format
 import store
 from expectations import expect, wait_until
 from follower import Follower
@@ -26,7 +27,7 @@ COMMANDS_PER_PHASE = 20
 
 class Installation:
     def __init__(self, stack: ExitStack, old: str, new: str, scratch: Path) -> None:
-        """Starts the old release's servers and followers. The command line and the SDK are upgraded already."""
+        """Starts the old release's servers. The command line, the SDK and the followers are upgraded already."""
         self.stack, self.old, self.new, self.scratch = stack, old, new, scratch
         settings = {
             "CHARTER_DATABASE_URL": create_database(),
@@ -41,6 +42,7 @@ class Installation:
         self.questions = json.loads(first.run(new, "demo", "--company", "-o", "json"))
         catalog = str(Path(__file__).with_name("catalog.yaml"))
         token = first.record(new, "application", "create", "wiki", "--folder", "wiki", "--catalog", catalog)["secret"]
+        self.token = token
         with application.connect(first, token) as client:
             self.ids = application.create_users_and_documents(client)
             application.lengthen_history(client)
@@ -49,7 +51,7 @@ class Installation:
         second.start(old)
         second.sign_in(new)
         user = self.ids[WATCHED.user]
-        self.followers = [Follower(stack, old, first, user, "nats"), Follower(stack, old, second, user, "http")]
+        self.followers = [Follower(stack, new, first, user, "nats"), Follower(stack, new, second, user, "http")]
         self.load = Load(stack, self.servers, token)
         self.lists = Lists(stack, self.servers, first.record(new, "account", "token", "create", "lists")["secret"])
 
@@ -99,9 +101,11 @@ class Installation:
         self.phase("new+old")
         self.lists.compare(second, first)
         store.expect_tables_of_both_releases(second, first, self.new)
+        log_format.expect_access_taken_away(first, second, self.new, self.token)
         second.stop()
         self.phase("new+down")
         wait_for_tables(first, self.new, self.load.commands[-1].version)
+        log_format.expect_new_format(first, second, self.old, self.new)
         second.start(self.new)
         self.phase("new+new")
 
