@@ -12,6 +12,7 @@ use charter_testkit::{
     ids::{self, user},
 };
 
+#[expect(clippy::unwrap_used, reason = "a helper of tests")]
 fn old_world() -> World {
     let world = World::with(|history| history.folder("acme", None));
     let log = world.log().iter().cloned().zip(world.actors().iter().cloned());

@@ -81,7 +81,8 @@ impl Fold<'_> {
         }
     }
 
-    fn fold(&mut self, event: &Event) -> FoldResult {
+    /// Updates what is kept about events of several areas. It runs first, because it reads the state before the event.
+    fn note_across_areas(&mut self, event: &Event) {
         self.note_derived_from_escalations(event);
         self.policy.note_for_open_reviews(event, self.meta.offset);
         self.policy.count_for_integrations(event, self.meta.offset);
@@ -94,6 +95,10 @@ impl Fold<'_> {
             Event::EligibilityWithdrawn(e) => self.policy.origins.set_eligibility(e.eligibility, None),
             _ => {}
         }
+    }
+
+    fn fold(&mut self, event: &Event) -> FoldResult {
+        self.note_across_areas(event);
         match event.area() {
             Area::Installation(InstallationEvent::Created(e)) => self.installation_created(e),
             Area::Installation(InstallationEvent::FormatChanged(_)) => self.format_changed(),
