@@ -2,7 +2,7 @@
 //! not compile until it has a place. The names are part of the text: stored digests, and the fingerprints in the logs
 //! of access reviews, depend on them. A new field must add nothing while it has its default value.
 
-use crate::{ModuleConnection, ObjectTypeView, UninstallStage, UserStatus};
+use crate::{ObjectTypeView, UserStatus};
 use charter_events::{
     AccessReviewId, AccessReviewStarted, AccessReviewTermsSet, AccessSource, ActionAlias, Affects,
     AliasDefinition, CeilingId, CeilingSet, ChildTypes, Content, Effect, Eligibility, EligibilityId,
@@ -48,6 +48,7 @@ macro_rules! variants {
         }
     )+};
 }
+pub(crate) use variants;
 
 /// Writes `Name(value)`.
 macro_rules! wrappers {
@@ -104,14 +105,12 @@ variants! {
     Content { Role(id) Keys(keys) }
     Effect { Allow Deny }
     LapseCause { Time RoleGrew RoleDeleted ObjectDeleted RequesterInactive ClockCorrected }
-    ModuleConnection { Starting Connected Disconnected(cause) }
     ReviewedAccess { Grant(it) Eligibility(it) Membership(it) }
     RoleScope { Global Object Both }
     Scope { Global Object(id) }
     SeededRole { Administrator Owner Viewer Operator }
     SinceLastReview { New Changed Unchanged }
     Subject { User(id) Group(id) }
-    UninstallStage { None Refused(cause) Requested(offset) Removing }
     UserKind { Person Service }
     UserStatus { Active Invited Suspended AwaitingDeletion Erased }
 }

@@ -1,22 +1,12 @@
 //! Reads the facts about accounts that old logs record only by the order of ordinary events.
 
-use crate::{Policy, UserStatus, containers::index::UserIx, state::users::UserFacts};
+use crate::{Policy, UserStatus, state::users::UserFacts};
 use charter_events::{
     Actor, CorePermission, CredentialLinkMade, CredentialLinkUsed, Event, EventMeta, KeeperDistrusted,
     Offset, ProfileField, Timestamp, UserHandedOver, UserId, UserOffboarded, UserProfileChanged,
     UserSuspendedAgain,
 };
-use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
-
-/// The earlier events of a suspended or deleted account that decide what the end of its sessions means.
-#[derive(Debug, Clone, Copy, Default, Serialize, Deserialize)]
-pub(crate) struct AccountTraces {
-    /// The user who last ended the sessions.
-    sessions_ended_by: Option<UserIx>,
-    /// The last event that changed the password, the identity or the factors.
-    way_in_changed: Option<Offset>,
-}
 
 /// The pending link with which a user may have chosen their own password.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

@@ -2,13 +2,13 @@
 //! turns each sign into the event that is written for it today. `docs/reference/events.md` lists the signs.
 //!
 //! Signs count only before the event `installation.format_changed`, so nothing that a user types later can pose as one.
-//! Every function takes the policy just before the event.
+//! Every function takes the policy just before the event. The sign in old reviews is read beside the review, in
+//! `features/access_reviews/review/old_check.rs`.
 
 mod accounts;
 mod reasons;
-pub(crate) mod reviews;
 
-pub(crate) use accounts::{AccountTraces, note_traces};
+pub(crate) use accounts::note_traces;
 pub use accounts::{UsedLink, fact_about_account, facts_about_profiles, link_of_own_password};
 pub use reasons::authors_words;
 pub(crate) use reasons::purpose_in_reason;

@@ -1,6 +1,6 @@
 //! Who has suspended or deleted an account, and whether its user has left.
 
-use crate::{containers::index::UserIx, old_logs::AccountTraces};
+use crate::containers::index::UserIx;
 use charter_events::{Offset, Timestamp};
 use serde::{Deserialize, Serialize};
 
@@ -17,4 +17,14 @@ pub(crate) struct Suspension {
     /// The last event that completed an offboarding, unless the user has been active since.
     pub(crate) left_at: Option<Offset>,
     pub(crate) old_traces: AccountTraces,
+}
+
+/// The earlier events of a suspended or deleted account that decide what the end of its sessions means in
+/// an old log.
+#[derive(Debug, Clone, Copy, Default, Serialize, Deserialize)]
+pub(crate) struct AccountTraces {
+    /// The user who last ended the sessions.
+    pub(crate) sessions_ended_by: Option<UserIx>,
+    /// The last event that changed the password, the identity or the factors.
+    pub(crate) way_in_changed: Option<Offset>,
 }

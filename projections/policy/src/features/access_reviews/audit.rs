@@ -2,10 +2,10 @@
 //!
 //! The entries name no object: those who read only the history of the scope may not see all that a review covers.
 
+use super::review::old_check;
 use crate::{
     AccessReview, Policy,
     features::description::{Activity, AuditDetails, Operation, Target},
-    old_logs,
 };
 use charter_events::{AccessReviewChecked, AccessReviewEvent, AccessReviewSettled, AccessReviewStarted};
 
@@ -69,12 +69,12 @@ fn of_check(check: &AccessReviewChecked, review: &str) -> AuditDetails {
 }
 
 fn of_old_check(before: &AccessReview, settled: &AccessReviewSettled, review: &str) -> Option<AuditDetails> {
-    if old_logs::reviews::is_end_of_check(before, settled) {
+    if old_check::is_end_of_check(before, settled) {
         return Some(AuditDetails::of(format!(
             "checked the members of groups and the changed roles in {review}"
         )));
     }
-    old_logs::reviews::check_in(before, settled).map(|check| of_check(&check, review))
+    old_check::check_in(before, settled).map(|check| of_check(&check, review))
 }
 
 fn items(count: usize) -> String {

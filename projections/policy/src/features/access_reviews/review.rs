@@ -1,7 +1,9 @@
 //! One access review. It follows from its own events alone, so its evidence is read with the same code.
 
+pub(super) mod old_check;
+
 use super::RemainingAccess;
-use crate::{features::feature::as_entries, old_logs};
+use crate::features::feature::as_entries;
 use charter_events::{
     AccessReviewAnswered, AccessReviewChecked, AccessReviewEvent, AccessReviewId, AccessReviewSettled,
     AccessReviewStarted, AccessReviewTermsSet, CeilingSet, EventMeta, GroupId, Offset, Pattern, ReviewItem,
@@ -191,7 +193,7 @@ impl AccessReview {
                 self.started.due_at = e.due_at;
                 self.terms = Some(e.clone());
             }
-            AccessReviewEvent::Settled(e) => match old_logs::reviews::check_in(self, e) {
+            AccessReviewEvent::Settled(e) => match old_check::check_in(self, e) {
                 Some(check) => {
                     self.old_check_events += 1;
                     self.record_check(&check)?;
@@ -321,7 +323,7 @@ impl AccessReview {
 
     /// Whether an earlier release checked the remaining access, and ignored the members of groups and edits of roles.
     pub fn are_members_unchecked(&self) -> bool {
-        self.old_check_events > 0 && !old_logs::reviews::has_covered_members(self)
+        self.old_check_events > 0 && !old_check::has_covered_members(self)
     }
 
     /// Returns what a role contained at the start, if it has changed since. A role that was created later has its first

@@ -7,7 +7,13 @@ use super::{
     AuditDetails, Operation, UndoAdvice,
     feature::{Feature, FoldContext, as_entries},
 };
-use crate::{FoldError, Policy, digest::writer::DigestWriter};
+use crate::{
+    FoldError, Policy,
+    digest::{
+        fields::{Fields, variants},
+        writer::DigestWriter,
+    },
+};
 use charter_events::{ModuleEvent, ModuleHost, ModuleRelease, Namespace, Offset, Timestamp};
 use imbl::OrdMap;
 use serde::{Deserialize, Serialize};
@@ -61,6 +67,11 @@ impl UninstallStage {
 /// All installed modules, by name.
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
 pub(super) struct Modules(#[serde(with = "as_entries")] OrdMap<Namespace, InstalledModule>);
+
+variants! {
+    ModuleConnection { Starting Connected Disconnected(cause) }
+    UninstallStage { None Refused(cause) Requested(offset) Removing }
+}
 
 impl Feature for Modules {
     type Event<'a> = ModuleEvent<'a>;

@@ -1,7 +1,7 @@
 //! Reads the check at the close of an old review. It was recorded as further events `access_review.settled`, once each
 //! item had an outcome. Their `unanswered` are the items with a finding, and the `cause` describes that finding.
 
-use crate::AccessReview;
+use super::AccessReview;
 use charter_events::{
     AccessReviewChecked, AccessReviewSettled, AccessSource, ItemWithAccess, UnansweredItem,
 };
