@@ -193,8 +193,8 @@ async fn send_to_every_part(
     for header in ["if-match", "policy-version-min", "last-event-id", "x-forwarded-for", "cookie"] {
         requests.push(start(&ids).header(header, secret));
     }
-    // An accepted request keeps its key, as it keeps its reason. This reason has it refused.
-    requests.push(start(&ids).header("idempotency-key", secret).header("x-reason", "undoes 1"));
+    // An accepted request keeps its key, as it keeps its reason. This reason is too long, so the request is refused.
+    requests.push(start(&ids).header("idempotency-key", secret).header("x-reason", "x".repeat(2000)));
     let anonymous = Caller::new(caller.url(), None);
     for authorization in [format!("Bearer {secret}x"), format!("Basic {secret}"), secret.to_owned()] {
         requests.push(anonymous.request(method.clone(), &ids).header("authorization", authorization));

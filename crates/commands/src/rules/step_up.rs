@@ -195,7 +195,10 @@ fn frees_only_inactive_user(policy: &Policy, event: &Event, events: &[Event]) ->
         _ => None,
     };
     let Some(Subject::User(user)) = freed else { return false };
-    let stops_user = |event: &Event| matches!(meaning_of(event), Meaning::Changes(changed, change) if changed == user && change.stops_account());
+    let stops_user = |event: &Event| match meaning_of(event) {
+        Meaning::Changes(changed, change) => changed == user && change.stops_account(),
+        _ => false,
+    };
     let is_stopped = |status| matches!(status, UserStatus::Suspended | UserStatus::AwaitingDeletion);
     policy.user(user).is_some_and(|user| is_stopped(user.status)) || events.iter().any(stops_user)
 }

@@ -97,7 +97,8 @@ async fn write_old_log(store: &MemoryStore) {
 #[tokio::test]
 async fn access_is_given_and_taken_away_during_the_upgrade() {
     let upgrade = Upgrade::begin().await;
-    let (user, group) = (upgrade.alice, ids::group("ops"));
+    let user = upgrade.alice;
+    let group = ids::group("ops");
     let allow = upgrade.fixture.submit(upgrade.root.clone(), upgrade.grant(Effect::Allow)).await.unwrap();
     let commands: [Command; 6] = [
         RevokeGrant { grant: allow.created.unwrap().into() }.into(),
@@ -115,7 +116,8 @@ async fn access_is_given_and_taken_away_during_the_upgrade() {
 #[tokio::test]
 async fn leaver_whom_another_user_has_suspended_still_leaves_their_groups() {
     let upgrade = Upgrade::begin().await;
-    let (user, group) = (upgrade.alice, ids::group("ops"));
+    let user = upgrade.alice;
+    let group = ids::group("ops");
     upgrade.send(AddMember { group, user }).await;
     let other = upgrade.fixture.administrator("other").await;
     upgrade.fixture.submit(other, SuspendUser { user }).await.unwrap();

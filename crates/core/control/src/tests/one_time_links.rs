@@ -235,7 +235,7 @@ async fn concurrent_uses_of_a_link_succeed_once() {
     }
     assert_eq!(accepted.len(), 1, "{accepted:?}");
     let events = fixture.control.events(head, 10).await.unwrap();
-    assert_eq!(events.len(), 2, "one password change, and the end of the sessions");
+    assert_eq!(events.len(), 3, "one password change, the use of the link, and the end of the sessions");
     let new = secret(&format!("password number {}", accepted[0]));
     assert!(fixture.control.accounts().sign_in("alice", new).await.is_ok());
     assert_eq!(fixture.control.policy().user(invited.user).unwrap().status, UserStatus::Active);
