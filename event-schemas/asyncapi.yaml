@@ -531,7 +531,7 @@ channels:
   credential.link_made:
     address: charter.{log}.credential.link_made
     title: credential.link_made
-    description: "A link was made with which a user can reset their password, or accept their invitation anew."
+    description: "A reset link or a new invitation link was made for a user."
     servers:
       - $ref: '#/servers/nats'
     parameters:
@@ -4503,7 +4503,7 @@ components:
     credential.link_made.v1:
       name: credential.link_made.v1
       title: credential.link_made, version 1
-      summary: "A link was made with which a user can reset their password, or accept their invitation anew."
+      summary: "A reset link or a new invitation link was made for a user."
       contentType: application/json
       headers:
         type: object

@@ -83,7 +83,7 @@ payload! {
 }
 
 payload! {
-    /// A link was made with which a user can reset their password, or accept their invitation anew.
+    /// A reset link or a new invitation link was made for a user.
     CredentialLinkMade {
         /// The user.
         user: UserId,
