@@ -24,7 +24,7 @@ lint)
   sources=(sdks/python sdks/cases examples/{customers,django,documents} packaging/charter tests/compat/sdk_tests)
   ruff format --quiet --no-cache --config sdks/ruff.toml --diff "${sources[@]}"
   ruff check --quiet --no-cache --config sdks/ruff.toml "${sources[@]}"
-  check_types --exclude '/test_' sdks/python/{src,tests/{driver,random_application,typed_keys}.py} \
+  check_types --exclude '/test_' sdks/python/{src,tests/{driver,typed_keys}.py} \
     sdks/cases examples/{customers,documents} packaging/charter
   check_types examples/django
   check_types tests/compat/sdk_tests

@@ -16,7 +16,6 @@ from charter_sdk import AsyncCharter, Charter, Invalid, sql
 from charter_sdk import django as django_adapter
 from charter_sdk import sqlalchemy as sqlalchemy_adapter
 from charter_sdk.fastapi import Guard, StoredRow
-from charter_sdk.mirror import Mirror
 
 CHECKOUT = Path(__file__).parents[3]
 READ = "tracker.task.read"
@@ -193,15 +192,15 @@ def test_guard_judges_the_stored_row_whatever_the_url_says(charter_server, acme,
             assert (response.status_code, response.json()["detail"]) == (403, {"code": "denied", "missing": [READ]})
 
 
-def test_mirror_removes_and_restores_containers_whose_ids_overlap(charter, acme):
-    types = ["organisation", "project", "task"]
-    whole = Mirror(charter, lambda: acme, types, ["grant"], spare_seconds=0)
-    assert whole.preview() == []
-    empty = Mirror(charter, list, types, allow_empty=True, spare_seconds=0)
-    removed = [difference.change["object"]["type"] for difference in empty.repair(empty.preview())]
+def test_repair_removes_and_restores_containers_whose_ids_overlap(charter, acme):
+    options = {"types": ["organisation", "project", "task"], "spare_seconds": 0}
+    assert charter.compare(lambda: acme, kinds=["grant"], **options).differences == []
+    emptied = charter.compare(list, repair=True, allow_empty=True, **options)
+    removed = [difference.change["object"]["type"] for difference in emptied.differences]
     assert removed == ["task", "project", "project", "organisation"]
-    assert [difference.change for difference in whole.repair(whole.preview())] == acme[1:]
-    assert charter.can("ann", READ, "task:1", parent="project:1")
+    restored = charter.compare(lambda: acme, kinds=["grant"], repair=True, **options)
+    assert [difference.change for difference in restored.differences] == acme[1:]
+    assert charter.can("ann", READ, "task:1", parent="project:1", private=False)
 
 
 def test_catalog_that_is_read_back_can_be_edited_and_applied(charter, charter_catalog, tmp_path):

@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from charter_sdk import AsyncCharter, Conflict, CustomerContent, NotFound, _pending
+from charter_sdk import AsyncCharter, Conflict, CustomerContent, NotFound
 
 EXAMPLE = Path(__file__).parents[3] / "examples/customers"
 READ = "docs.doc.read"
@@ -119,36 +119,3 @@ def test_customer_may_keep_their_last_administrator(shared):
     assert refusal.value.code == "last_administrator"
     assert [(row["external_id"], row["keep_administrator"]) for row in kim.customers()] == [("kept", True)]
     assert shared.request("GET", "roles/keeper")["name"] == "Keeper"
-
-
-def admission(home):
-    return {"member": {"customer": home, "user": "bob"}}
-
-
-def membership(home, group="members"):
-    return {"member": {"group": f"{home.removeprefix('folder:')}/{group}", "user": "bob"}}
-
-
-def leaver(home):
-    return {"leaver": {"home": home, "user": "bob", "heir": "ann"}}
-
-
-def removal(home):
-    return {"member": {"customer": home, "user": "bob", "heir": "ann"}, "remove": True}
-
-
-@pytest.mark.parametrize("home", ["folder:1", "organisation:1"])
-@pytest.mark.parametrize("joining", [admission, membership])
-@pytest.mark.parametrize("leaving", [leaver, removal])
-def test_membership_that_waits_in_the_outbox_does_not_bring_a_leaver_back(home, joining, leaving):
-    elsewhere = [joining(other) for other in ["folder:2", "project:1"]]
-    pending = [joining(home), membership(home, "team"), *elsewhere]
-    assert _pending.without(pending, [leaving(home)]) == elsewhere
-
-
-@pytest.mark.parametrize("leaving", [leaver, removal])
-def test_removal_that_waits_in_the_outbox_is_replaced_only_by_another_removal(leaving):
-    pending = [leaving("folder:1")]
-    returning = [admission("folder:1"), membership("folder:1"), {"group": {"slug": "1/members", "members": ["bob"]}}]
-    assert _pending.without(pending, returning) == pending
-    assert _pending.without(pending, pending) == []

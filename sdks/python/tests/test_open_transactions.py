@@ -10,7 +10,6 @@ import pytest
 import sqlalchemy as sa
 
 from charter_sdk import AsyncCharter, Invalid
-from charter_sdk.mirror import Mirror
 
 READ = "docs.doc.read"
 TEAM = "folder:team"
@@ -152,17 +151,6 @@ def test_items_that_are_used_up_at_the_second_read_remove_nothing(app, open_tran
         app.charter.compare(lambda: items, **WHOLE_TEAM, allow_empty=True, spare_seconds=SPARE_SECONDS)
     assert refusal.value.code == "empty"
     assert app.readers_of("plain") == ["lena"]
-
-
-@pytest.mark.parametrize("commits", [True, False])
-def test_mirror_repairs_a_previewed_difference_only_if_the_transaction_is_rolled_back(app, open_transaction, commits):
-    options = {"complete_types": ["doc"], "complete_kinds": ["grant"], "container": TEAM}
-    preview = Mirror(app.charter, app.read, **options).preview()
-    assert len(preview) == 2
-    read = app.read_and_then(open_transaction.commit if commits else open_transaction.rollback)
-    repaired = Mirror(app.charter, read, **options, spare_seconds=SPARE_SECONDS).repair(preview)
-    assert repaired == ([] if commits else preview)
-    assert app.readers_of("secret") == ([] if commits else ["lena", "omar"])
 
 
 @pytest.mark.parametrize("seconds", [-1, 301, 0.5, None])

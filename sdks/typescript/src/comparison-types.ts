@@ -9,15 +9,12 @@ export type Items<Permission extends string = string, Type extends string = stri
   | AsyncIterable<Change<Permission, Type>>
   | Promise<Iterable<Change<Permission, Type>>>;
 
-/** Of which things a statement has all. Whatever else Charter has of these types and kinds is a difference. */
-export interface Completeness<Type extends string = string> {
-  /** The types of object. */
-  types?: readonly (Type | "folder")[] | undefined;
-  kinds?: readonly ItemKind[] | undefined;
-}
-
 /** The options of `compare`. */
-export interface CompareOptions<Type extends string = string> extends Completeness<Type> {
+export interface CompareOptions<Type extends string = string> {
+  /** The types of object of which the statement has all. Any other object of these types is a difference. */
+  types?: readonly (Type | "folder")[] | undefined;
+  /** The same for the other kinds of item. */
+  kinds?: readonly ItemKind[] | undefined;
   /** What the statement is about. The default is the application's folder. */
   container?: ObjectKey<Type | "folder"> | undefined;
   /** Whether Charter also repairs each difference. The default is false. */

@@ -16,6 +16,9 @@ def tests_that_may_fail(sdks: str) -> dict[str, str]:
 
 def follow_upgrade_steps(tree: Path) -> None:
     """Edits the previous release's files as a user would, so that their tests also show that the steps are enough."""
+    for files in _entries_by_step("removed").values():
+        for name in files:
+            (tree / name).unlink()
     for step, edits in _entries_by_step("edits").items():
         for edit in edits:
             file = tree / edit["file"]

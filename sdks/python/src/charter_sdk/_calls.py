@@ -258,11 +258,6 @@ def put_role(slug: str, permissions: Sequence[str], revision: int | None, name: 
     return apply([{"role": role}])
 
 
-def id_of(collection: str, name: str) -> Call[str]:
-    read = partial(_replies.member, name="id", kind=str)
-    return Call("GET", f"{collection}/{path_segment('name', name)}", None, read)
-
-
 def request_terms(seconds: int | None, reason: str | None) -> dict[str, object]:
     terms: dict[str, object] = {}
     if seconds is not None:
@@ -331,14 +326,6 @@ def own(
 
 def members(group: str) -> Listing[dict[str, Any]]:
     return Listing(f"groups/{path_segment('group', group)}/members", {}, dict)
-
-
-def grants_to(subject: str) -> Listing[dict[str, Any]]:
-    return Listing("grants", {"subject": subject}, dict)
-
-
-def ceilings() -> Listing[dict[str, Any]]:
-    return Listing("ceilings", {}, dict)
 
 
 def page(listing: Listing[T], cursor: str | None) -> Call[_replies.Page[T]]:

@@ -128,10 +128,10 @@ def text_of(change: Change) -> str:
     return json.dumps(change, sort_keys=True)
 
 
-def kind_list(kinds: Iterable[Kind], argument: str = "kinds") -> list[Kind]:
+def kind_list(kinds: Iterable[Kind]) -> list[Kind]:
     listed = list(kinds)
     if not set(listed) <= set(get_args(Kind)):
-        raise invalid_argument(argument, f"must be a list of these kinds: {', '.join(get_args(Kind))}")
+        raise invalid_argument("kinds", f"must be a list of these kinds: {', '.join(get_args(Kind))}")
     return listed
 
 
