@@ -35,13 +35,13 @@ class Tracker:
 
     def may_read(self, user: str, task: int) -> bool:
         parent = self._parent_of(task)
-        return parent is not None and self.charter.can(user, READ, f"task:{task}", parent=parent)
+        return parent is not None and self.charter.can(user, READ, f"task:{task}", parent=parent, private=False)
 
     def share_task(self, user: str, task: int, subject: str, role: str) -> None:
         parent = self._parent_of(task)
         if parent is None:
             raise LookupError(f"there is no task {task}")
-        self.charter.require(user, "core.grant.manage", f"task:{task}", parent=parent)
+        self.charter.require(user, "core.grant.manage", f"task:{task}", parent=parent, private=False)
         # The application registers the task as itself. Acting for the user would make that user the task's owner.
         self.charter.apply([{"object": {"type": "task", "external_id": str(task), "parent": parent}}])
         self.charter.acting_for(user).share(f"task:{task}", subject, role=role)

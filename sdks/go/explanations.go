@@ -48,16 +48,27 @@ func (c *Client) Explain(ctx context.Context, user, permission, object string) (
 
 // ExplainRow is Explain for a row that Charter need not know.
 func (c *Client) ExplainRow(ctx context.Context, user, permission string, row StoredRow) (Explanation, error) {
-	err := firstError(checkObject("object", row.Object), checkOptionalObject("parent", row.Parent))
-	if err := firstError(checkNotEmpty("user", user), err); err != nil {
+	check := Check{Permission: permission, Object: row.Object, Parent: row.Parent, Private: row.Private}
+	if err := firstError(checkNotEmpty("user", user), check.validate()); err != nil {
 		return Explanation{}, err
 	}
-	body := members{"user": user, "permission": permission, "object": row.Object}
-	if parent := row.parentToName(); parent != "" {
-		body["parent"] = parent
+	explanation, err := c.explain(ctx, user, check)
+	if isRefusalOfPrivate(err) {
+		return c.explain(ctx, user, check.withoutPrivate())
+	}
+	return explanation, err
+}
+
+func (c *Client) explain(ctx context.Context, user string, check Check) (Explanation, error) {
+	body := members{"user": user, "permission": check.Permission, "object": check.Object}
+	if check.Parent != "" {
+		body["parent"] = check.Parent
+	}
+	if check.Private != nil {
+		body["private"] = check.Private
 	}
 	var explanation Explanation
-	err = c.askForUser(ctx, "explain", body, func(body []byte) bool {
+	err := c.askForUser(ctx, "explain", body, func(body []byte) bool {
 		answer := Explanation{JSON: body}
 		if json.Unmarshal(body, &answer) != nil || answer.Decision.Because == "" {
 			return false

@@ -46,7 +46,8 @@ func (g Guard) RequireRow(permission string, load RowLoader) func(http.Handler) 
 				next.ServeHTTP(w, r)
 			case err == nil || (errors.As(err, &refusal) && refusal.Kind == ErrNotFound && refusal.Resource == "user"):
 				g.Refuse(w, r, denied(permission))
-			case errors.As(err, &refusal) && refusal.Code == "invalid_argument":
+			// A row without Private is a fault of the program, and not of the request.
+			case errors.As(err, &refusal) && refusal.Code == "invalid_argument" && refusal.Field != "private":
 				g.Refuse(w, r, err)
 			default:
 				g.fail(w, r, err)

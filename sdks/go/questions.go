@@ -3,6 +3,7 @@ package charter
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"net/http"
 )
 
@@ -15,7 +16,7 @@ type Check struct {
 	// Parent is optional. With it, Charter need not know the object: see [StoredRow].
 	Parent string `json:"parent,omitempty"`
 	// Private is as in [StoredRow].
-	Private bool `json:"-"`
+	Private any `json:"private,omitempty"`
 }
 
 // StoredRow is a row of your database that Charter need not know, such as "task:7" in "project:2". Build the fields
@@ -24,16 +25,35 @@ type Check struct {
 type StoredRow struct {
 	Object string
 	Parent string
-	// Private says that your table marks the row as private. The row is then denied until Charter knows it.
-	Private bool
+	// Private is a bool that says whether your table marks the row as having nothing from above. It is required with a
+	// Parent, so set it to false if the table has no such column. Its type lets the client notice a missing value.
+	Private any
 }
 
-// parentToName is empty for a private row, which would get its parent's access until Charter knows the row.
-func (r StoredRow) parentToName() string {
-	if r.Private {
-		return ""
+func (c Check) validate() error {
+	if err := firstError(checkObject("object", c.Object), checkOptionalObject("parent", c.Parent)); err != nil {
+		return err
 	}
-	return r.Parent
+	if _, isBool := c.Private.(bool); isBool || (c.Private == nil && c.Parent == "") {
+		return nil
+	}
+	return invalidArgument("private", "must be a bool beside Parent: set it to false if the table has no private rows")
+}
+
+// isRefusalOfPrivate reports whether a server of release 0.6.0 has refused a check, because it does not know "private".
+func isRefusalOfPrivate(err error) bool {
+	var refusal *Error
+	return errors.As(err, &refusal) && refusal.Code == "unknown_member"
+}
+
+// withoutPrivate returns the check for a server of release 0.6.0. A private row names no parent then, so that it is
+// denied until that server knows it.
+func (c Check) withoutPrivate() Check {
+	if c.Private == true {
+		c.Parent = ""
+	}
+	c.Private = nil
+	return c
 }
 
 // Table describes the rows that [Client.FilterTable] selects from.
@@ -80,22 +100,25 @@ func (c *Client) CanEach(ctx context.Context, user string, checks []Check) ([]bo
 	if err := checkNotEmpty("user", user); err != nil {
 		return nil, err
 	}
-	toSend := make([]Check, 0, len(checks))
 	for _, check := range checks {
-		check.Parent = StoredRow{Parent: check.Parent, Private: check.Private}.parentToName()
-		err := firstError(checkObject("object", check.Object), checkOptionalObject("parent", check.Parent))
-		if err != nil {
+		if err := check.validate(); err != nil {
 			return nil, err
 		}
-		toSend = append(toSend, check)
 	}
 	answers := make([]bool, 0, len(checks))
 	for len(answers) < len(checks) {
-		batch := toSend[len(answers):]
+		batch := checks[len(answers):]
 		if len(batch) > batchChecksMax {
 			batch = batch[:batchChecksMax]
 		}
 		allowed, err := c.checkBatch(ctx, user, batch)
+		if isRefusalOfPrivate(err) {
+			adapted := make([]Check, len(batch))
+			for place, check := range batch {
+				adapted[place] = check.withoutPrivate()
+			}
+			allowed, err = c.checkBatch(ctx, user, adapted)
+		}
 		if err != nil {
 			return nil, err
 		}

@@ -255,7 +255,11 @@ fn unregistered_children(policy: &Policy, container: ObjectId) -> Vec<ObjectInPa
         policy.object_types().filter(|it| application.is_none_or(|own| own.name == *it.namespace));
     let leaf = own_types.map(|it| &it.definition.name).find(|name| !policy.is_container_type(name.as_str()));
     let types: [Option<&ObjectType>; 2] = [policy.type_of_object(container), leaf];
-    types.into_iter().flatten().map(|name| ObjectInParent::new(name.clone(), id.clone(), container)).collect()
+    types
+        .into_iter()
+        .flatten()
+        .map(|name| ObjectInParent::new(name.clone(), id.clone(), container, false))
+        .collect()
 }
 
 /// Returns a place and the containers whose grants it inherits.

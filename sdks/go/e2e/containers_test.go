@@ -58,6 +58,7 @@ func (w world) allowed(t *testing.T, client *charter.Client, user string, withPa
 		checks[place] = charter.Check{Permission: readTask, Object: "task:" + row.ID.String()}
 		if withParent {
 			checks[place].Parent = row.Parent
+			checks[place].Private = false
 		}
 	}
 	answers, err := client.CanEach(ctx, user, checks)
@@ -158,7 +159,8 @@ func TestGuardJudgesTheStoredRow(t *testing.T) {
 	mayRead := route.guard.RequireRow(readTask, func(r *http.Request) (*charter.StoredRow, error) {
 		var id, project int
 		err := db.QueryRow(`SELECT id, "Folder" FROM docs WHERE id = $1`, r.FormValue("id")).Scan(&id, &project)
-		return &charter.StoredRow{Object: fmt.Sprint("task:", id), Parent: fmt.Sprint("project:", project)}, err
+		row := charter.StoredRow{Object: fmt.Sprint("task:", id), Parent: fmt.Sprint("project:", project), Private: false}
+		return &row, err
 	})
 	for id, status := range map[string]int{"1": 200, "2": 403, "7": 403, "007": 403, "99": 403, "text": 500} {
 		request := httptest.NewRequest(http.MethodGet, "/?project=1&id="+id, nil)
@@ -174,7 +176,7 @@ func TestOrganisationIsLeftAndRemovedAsACustomer(t *testing.T) {
 	client := startAcme(t)
 	apply(t, client, charter.Change{User: &charter.UserItem{ExternalID: "bob"}})
 	must(t, client.ActingFor("ann").RemoveMember(ctx, "1", "ann", "bob"))
-	err := client.RequireRow(ctx, "ann", readTask, charter.StoredRow{Object: "task:1", Parent: "project:1"})
+	err := client.RequireRow(ctx, "ann", readTask, charter.StoredRow{Object: "task:1", Parent: "project:1", Private: false})
 	expect(t, "the leaver is denied", errors.Is(err, charter.ErrDenied), true)
 	for _, want := range []charter.CustomerContent{{Objects: 4, Groups: 1}, {}} {
 		content, err := client.PreviewCustomerRemoval(ctx, "1")

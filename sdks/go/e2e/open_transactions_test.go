@@ -94,7 +94,8 @@ func (app *team) repair(options charter.CompareOptions, afterFirstRead func() er
 
 func (app *team) readersOf(id string) (users []string) {
 	for _, user := range []string{"alice", "bob", "carol"} {
-		allowed, err := app.client.CanRow(ctx, user, read, charter.StoredRow{Object: "doc:" + id, Parent: "folder:team"})
+		row := charter.StoredRow{Object: "doc:" + id, Parent: "folder:team", Private: false}
+		allowed, err := app.client.CanRow(ctx, user, read, row)
 		must(app.t, err)
 		if allowed {
 			users = append(users, user)

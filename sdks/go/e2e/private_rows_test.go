@@ -1,7 +1,6 @@
 package e2e
 
 import (
-	"errors"
 	"net/http"
 	"net/http/httptest"
 	"testing"
@@ -19,7 +18,7 @@ func TestPrivateRowIsDeniedUntilCharterKnowsIt(t *testing.T) {
 	client := startServer(t).Client
 	apply(t, client, object("folder", "team", "docs"), grant("allow", "alice", "folder:team"))
 	apply(t, client, privateDocument("shared", "team"), grant("allow", "bob", "doc:shared"))
-	plain := charter.StoredRow{Object: "doc:plain", Parent: "folder:team"}
+	plain := charter.StoredRow{Object: "doc:plain", Parent: "folder:team", Private: false}
 	justCommitted := charter.StoredRow{Object: "doc:just-committed", Parent: "folder:team", Private: true}
 	shared := charter.StoredRow{Object: "doc:shared", Parent: "folder:team", Private: true}
 
@@ -34,11 +33,13 @@ func TestPrivateRowIsDeniedUntilCharterKnowsIt(t *testing.T) {
 	}
 	expect(t, "the parent in the caller's check", checks[1].Parent, "folder:team")
 	expect(t, "the refusal", codeOf(t, client.RequireRow(ctx, "alice", read, justCommitted)), "denied")
-	_, err := client.ExplainRow(ctx, "alice", read, justCommitted)
-	expect(t, "an explanation finds no object", errors.Is(err, charter.ErrNotFound), true)
+	explanation, err := client.ExplainRow(ctx, "alice", read, justCommitted)
+	must(t, err)
+	expect(t, "the explained decision", explanation.Decision.Allowed, false)
 
 	statusOf := func(user string, row charter.StoredRow) int {
 		guard := charter.Guard{Client: client, User: func(*http.Request) string { return user }}
+		guard.OnFailure = func(_ *http.Request, err error) { expect(t, "the failure", codeOf(t, err), "invalid_argument") }
 		middleware := guard.RequireRow(read, func(*http.Request) (*charter.StoredRow, error) { return &row, nil })
 		response := httptest.NewRecorder()
 		route := middleware(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
@@ -48,4 +49,8 @@ func TestPrivateRowIsDeniedUntilCharterKnowsIt(t *testing.T) {
 	expect(t, "the plain row", statusOf("alice", plain), http.StatusOK)
 	expect(t, "the row that was just committed", statusOf("alice", justCommitted), http.StatusForbidden)
 	expect(t, "the shared row", statusOf("bob", shared), http.StatusOK)
+	for _, flag := range []any{nil, "N", 0} {
+		plain.Private = flag
+		expect(t, "a row whose flag is no bool", statusOf("alice", plain), http.StatusInternalServerError)
+	}
 }

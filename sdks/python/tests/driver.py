@@ -161,7 +161,8 @@ async def make(client: Client, name: str, arguments: dict[str, Any]) -> object:
         return describe_comparison(await compare(client, arguments))
     if "checks" in arguments:
         arguments["checks"] = [
-            (check["permission"], check["object"], check.get("parent")) for check in arguments["checks"]
+            (check["permission"], check["object"], check.get("parent"), check.get("private", ...))
+            for check in arguments["checks"]
         ]
     if "expires_at" in arguments:
         arguments["expires_at"] = datetime.fromisoformat(arguments["expires_at"])

@@ -80,7 +80,7 @@ def item(object_type, key, parent, **members):
 
 def allowed_ids(charter, user, rows, *, with_parent):
     answers = charter.can_each(
-        user, [(READ, f"task:{row['id']}", row["parent"] if with_parent else None) for row in rows]
+        user, [(READ, f"task:{row['id']}", row["parent"] if with_parent else None, False) for row in rows]
     )
     return {row["id"] for row, is_allowed in zip(rows, answers, strict=True) if is_allowed}
 
@@ -175,7 +175,7 @@ def test_guard_judges_the_stored_row_whatever_the_url_says(charter_server, acme,
 
     def stored_task(id: int):
         loaded.append(id)
-        return StoredRow(f"task:{id}", f"project:{project_by_task[id]}") if id in project_by_task else None
+        return StoredRow(f"task:{id}", f"project:{project_by_task[id]}", False) if id in project_by_task else None
 
     app = FastAPI()
     guard = Guard(kind(charter_server.url, charter_server.token), user=lambda user="": user)

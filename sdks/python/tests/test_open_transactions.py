@@ -70,7 +70,8 @@ class Application:
         return read
 
     def readers_of(self, id):
-        return [name for name in ["lena", "omar", "zoe"] if self.charter.can(name, READ, f"doc:{id}", parent=TEAM)]
+        row = {"parent": TEAM, "private": False}
+        return [name for name in ["lena", "omar", "zoe"] if self.charter.can(name, READ, f"doc:{id}", **row)]
 
 
 @pytest.fixture

@@ -6,7 +6,7 @@ import pytest
 from fastapi import FastAPI
 from fastapi.testclient import TestClient
 
-from charter_sdk import AsyncCharter, Charter, Denied, NotFound
+from charter_sdk import AsyncCharter, Charter, Denied, Invalid
 from charter_sdk.fastapi import Guard, StoredRow
 
 READ = "docs.doc.read"
@@ -38,8 +38,19 @@ def test_batch_judges_each_row_by_its_own_flag(shared):
 
 def test_explanation_agrees_with_the_check(shared):
     assert shared.explain("omar", READ, "doc:shared", parent=TEAM, private=True)["decision"]["allowed"]
-    with pytest.raises(NotFound):
-        shared.explain("lena", READ, "doc:just-committed", parent=TEAM, private=True)
+    assert not shared.explain("lena", READ, "doc:just-committed", parent=TEAM, private=True)["decision"]["allowed"]
+
+
+@pytest.mark.parametrize(("flag", "is_allowed"), [(0, True), (None, True), (1, False)])
+def test_flag_may_be_what_a_driver_returns_for_a_boolean(shared, flag, is_allowed):
+    assert shared.can("lena", READ, "doc:just-committed", parent=TEAM, private=flag) == is_allowed
+
+
+@pytest.mark.parametrize("flag", ["N", "false", "", b"\0", 2])
+def test_flag_that_is_no_boolean_is_refused(shared, flag):
+    with pytest.raises(Invalid) as refusal:
+        shared.can("lena", READ, "doc:just-committed", parent=TEAM, private=flag)
+    assert (refusal.value.code, refusal.value.field) == ("invalid_argument", "private")
 
 
 def test_asynchronous_client_takes_the_flag_too(shared_server):
@@ -48,8 +59,8 @@ def test_asynchronous_client_takes_the_flag_too(shared_server):
             assert await charter.can("omar", READ, "doc:shared", parent=TEAM, private=True)
             with pytest.raises(Denied):
                 await charter.require("lena", READ, "doc:just-committed", parent=TEAM, private=True)
-            with pytest.raises(NotFound):
-                await charter.explain("lena", READ, "doc:just-committed", parent=TEAM, private=True)
+            explanation = await charter.explain("lena", READ, "doc:just-committed", parent=TEAM, private=True)
+            assert not explanation["decision"]["allowed"]
 
     asyncio.run(run())
 

@@ -38,13 +38,13 @@ export class Tracker {
 
   async mayRead(user: string, task: number): Promise<boolean> {
     const parent = this.#parentOf(task);
-    return parent !== undefined && (await this.charter.can(user, READ, `task:${task}`, { parent }));
+    return parent !== undefined && (await this.charter.can(user, READ, `task:${task}`, { parent, private: false }));
   }
 
   async shareTask(user: string, task: number, subject: Subject, role: string): Promise<void> {
     const parent = this.#parentOf(task);
     if (parent === undefined) throw new RangeError(`there is no task ${task}`);
-    await this.charter.require(user, "core.grant.manage", `task:${task}`, { parent });
+    await this.charter.require(user, "core.grant.manage", `task:${task}`, { parent, private: false });
     // The application registers the task as itself. Acting for the user would make that user the task's owner.
     await this.charter.apply([{ object: { type: "task", external_id: String(task), parent } }]);
     await this.charter.actingFor(user).share(`task:${task}`, subject, { role });

@@ -47,11 +47,6 @@ export function optionalObjectKey(field: string, value: unknown): string | undef
   return value === undefined ? undefined : objectKey(field, value);
 }
 
-/** If Charter does not know a private row yet, it would answer with the access of the parent. */
-export function parentToName(row: { parent?: unknown; private?: unknown }): string | undefined {
-  return row.private ? undefined : optionalObjectKey("parent", row.parent);
-}
-
 /** Returns the name of a container in a path, a feed or the slug of a group. A folder has no type there. */
 export function containerName(container: string): string {
   return container.replace(/^folder:/, "");

@@ -5,7 +5,6 @@ import {
   objectKey,
   oneOf,
   optionalObjectKey,
-  parentToName,
   pathSegment,
   routePath,
   splitObject,
@@ -14,6 +13,7 @@ import {
 } from "./arguments.js";
 import { Caller, PAGE_ROWS } from "./caller.js";
 import type { Catalog, CatalogResult } from "./catalog-types.js";
+import { sendChecks, sentCheck } from "./checks.js";
 import type { CompareOptions, Comparison, Items } from "./comparison-types.js";
 import { compare } from "./comparison.js";
 import * as customers from "./customers.js";
@@ -59,6 +59,7 @@ import type {
   RequestTerms,
   RequestView,
   Role,
+  RowOfCheck,
   Subject,
   User,
 } from "./types.js";
@@ -120,11 +121,11 @@ export class Charter<Permission extends string = string, Type extends string = s
     user: string,
     permission: Grantable<Permission>,
     object: ObjectKey<Type | "folder">,
-    options: Pick<Check<Permission, Type | "folder">, "parent" | "private"> = {},
+    options: RowOfCheck<Type | "folder"> = {},
   ): Promise<boolean> {
-    const [allowed] = await this.canEach(user, [
-      { permission, object, parent: options.parent, private: options.private },
-    ]);
+    // The options may be an instance of a model, whose getters a spread would lose.
+    const row = { parent: options.parent, private: options.private } as RowOfCheck<Type | "folder">;
+    const [allowed] = await this.canEach(user, [{ permission, object, ...row }]);
     return allowed === true;
   }
 
@@ -133,7 +134,7 @@ export class Charter<Permission extends string = string, Type extends string = s
     user: string,
     permission: Grantable<Permission>,
     object: ObjectKey<Type | "folder">,
-    options: Pick<Check<Permission, Type | "folder">, "parent" | "private"> = {},
+    options: RowOfCheck<Type | "folder"> = {},
   ): Promise<void> {
     if (await this.can(user, permission, object, options)) return;
     throw denied(permission);
@@ -142,17 +143,16 @@ export class Charter<Permission extends string = string, Type extends string = s
   /** Answers each check, in their order. Each 1,000 are one request, at one policy version. */
   async canEach(user: string, checks: readonly Check<Grantable<Permission>, Type | "folder">[]): Promise<boolean[]> {
     nonEmpty("user", user);
-    const items = checks.map((check) => ({
-      permission: check.permission,
-      object: objectKey("object", check.object),
-      parent: parentToName(check),
-    }));
+    const items = checks.map((check) => sentCheck(check.permission, check.object, check));
+    const application = this.#caller.asApplication();
     const answers: boolean[] = [];
     for (let start = 0; start < items.length; start += BATCH_CHECKS_MAX) {
       const batch = items.slice(start, start + BATCH_CHECKS_MAX);
-      const body = { user, checks: batch, deny_unknown_objects: true };
-      const read = (answer: unknown) => readAllowed(answer, batch.length);
-      answers.push(...(await this.#caller.asApplication().ask("check/batch/short", body, read)));
+      const allowed = await sendChecks((adapt) => {
+        const body = { user, checks: batch.map(adapt), deny_unknown_objects: true };
+        return application.ask("check/batch/short", body, (answer) => readAllowed(answer, batch.length));
+      });
+      answers.push(...allowed);
     }
     return answers;
   }
@@ -178,11 +178,11 @@ export class Charter<Permission extends string = string, Type extends string = s
     user: string,
     permission: Grantable<Permission>,
     object: ObjectKey<Type | "folder">,
-    options: Pick<Check<Permission, Type | "folder">, "parent" | "private"> = {},
+    options: RowOfCheck<Type | "folder"> = {},
   ): Promise<Explanation> {
-    const parent = parentToName(options);
-    const body = { user: nonEmpty("user", user), permission, object: objectKey("object", object), parent };
-    return await this.#caller.ask("explain", body, readExplanation);
+    nonEmpty("user", user);
+    const check = sentCheck(permission, object, options);
+    return await sendChecks((adapt) => this.#caller.ask("explain", { user, ...adapt(check) }, readExplanation));
   }
 
   /** Returns each permission as allowed, denied or not set for the user on the object. */

@@ -28,8 +28,8 @@ export type GuardedRequest = Request<Record<string, string>>;
 export interface StoredRow<Type extends string = string> {
   object: ObjectKey<Type>;
   parent: ObjectKey<Type | "folder">;
-  /** Whether your table marks the row as private. The row is then denied until Charter knows it. */
-  private?: boolean | undefined;
+  /** Whether your table marks the row as having nothing from above. Pass `false` if the table has no such column. */
+  private: boolean | null;
 }
 
 /**
@@ -65,10 +65,11 @@ export function createGuard<Permission extends string, Type extends string>(
         const target = await object(request);
         if (target === undefined || target === null) throw denied(permission);
         if (typeof target === "string") await charter.require(user, permission, target);
-        else await charter.require(user, permission, target.object, { parent: target.parent, private: target.private });
+        else await charter.require(user, permission, target.object, target);
         return true;
       } catch (error) {
-        if (!(error instanceof CharterError)) throw error;
+        // A row without `private` is a fault of the program, and not of the request.
+        if (!(error instanceof CharterError) || error.field === "private") throw error;
         if (error instanceof UnavailableError) reportOutage(error, response, options);
         else if (error.code === "denied" || error.code === "invalid_argument") refuse(error, response);
         else if (error instanceof NotFoundError && error.resource === "user") refuse(denied(permission), response);

@@ -42,15 +42,19 @@ export type Grantable<Permission extends string> =
 export type Access<Permission extends string = string> =
   { role: string; permissions?: never } | { permissions: readonly Grantable<Permission>[]; role?: never };
 
+/**
+ * What a check says about its object's row. With a `parent`, Charter need not know the object. Take both from the stored
+ * row, and never from a request. A `parent` needs `private`, which says whether your table marks the row as having
+ * nothing from above. Pass `false` if the table has no such column. `null` counts as `false`.
+ */
+export type RowOfCheck<Type extends string = string> =
+  { parent?: undefined; private?: undefined } | { parent?: ObjectKey<Type> | undefined; private: boolean | null };
+
 /** One question of `canEach`. */
-export interface Check<Permission extends string = string, Type extends string = string> {
+export type Check<Permission extends string = string, Type extends string = string> = RowOfCheck<Type> & {
   permission: Permission;
   object: ObjectKey<Type>;
-  /** With a parent, Charter need not know the object. Take both from the stored row, and never from a request. */
-  parent?: ObjectKey<Type> | undefined;
-  /** Whether your table marks the row as private. The row is then denied until Charter knows it. */
-  private?: boolean | undefined;
-}
+};
 
 /** An object as it should be. An absent member stays as it is. */
 export interface ObjectItem<Type extends string = string> {

@@ -59,7 +59,12 @@ test("a check with a parent, the filter and a check after registering agree", as
     await charter.apply(changes);
     await charter.apply(ceilings);
     await table.fill(rows);
-    const checks = rows.map((row) => ({ permission: READ, object: `task:${row.id}` as const, parent: row.parent }));
+    const checks = rows.map((row) => ({
+      permission: READ,
+      object: `task:${row.id}` as const,
+      parent: row.parent,
+      private: false,
+    }));
     const allowedBy = (answers: boolean[]) => idsOf(rows.filter((_, place) => answers[place]));
     const allowed = new Map<string, number[]>();
     for (const user of users) {

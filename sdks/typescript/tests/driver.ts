@@ -27,6 +27,7 @@ interface Call {
   file: string;
   namespace: string;
   parent: ObjectKey;
+  private: boolean;
   name?: string;
   subject: Subject;
   role?: string;

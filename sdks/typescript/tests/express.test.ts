@@ -33,7 +33,7 @@ async function serve(t: TestContext, charter: Charter) {
     docs: guard("docs.doc.read", (request) => `doc:${request.params.id ?? ""}`),
     rows: guard("docs.doc.read", (request) => {
       const row = ROWS.find(({ id }) => id === Number(request.params.id));
-      return row && { object: `doc:${row.id}`, parent: `folder:${row.folder}` };
+      return row && { object: `doc:${row.id}`, parent: `folder:${row.folder}`, private: false };
     }),
     nameless: guard("docs.doc.read", () => "doc:"),
     mistyped: guard("docs.doc.raed", () => "doc:plan"),

@@ -64,7 +64,9 @@ async function openApplication(t: TestContext) {
       return { differences, readCount };
     },
     async readersOf(id: string): Promise<string[]> {
-      const answers = await Promise.all(USERS.map((user) => charter.can(user, READ, `doc:${id}`, { parent: TEAM })));
+      const answers = await Promise.all(
+        USERS.map((user) => charter.can(user, READ, `doc:${id}`, { parent: TEAM, private: false })),
+      );
       return USERS.filter((_user, index) => answers[index]);
     },
   };

@@ -6,7 +6,7 @@ import type { AddressInfo } from "node:net";
 import { after, test } from "node:test";
 import express from "express";
 import { createGuard } from "../src/express.js";
-import { Charter, DeniedError, NotFoundError } from "../src/index.js";
+import { Charter, DeniedError } from "../src/index.js";
 import { startServer } from "./world.js";
 
 const READ = "docs.doc.read";
@@ -31,7 +31,16 @@ test("a private row that Charter doesn't know yet is denied", async () => {
   assert.equal(await charter.can("lena", READ, PLAIN.object, PLAIN), true);
   assert.equal(await charter.can("lena", READ, JUST_COMMITTED.object, JUST_COMMITTED), false);
   await assert.rejects(charter.require("lena", READ, JUST_COMMITTED.object, JUST_COMMITTED), DeniedError);
-  await assert.rejects(charter.explain("lena", READ, JUST_COMMITTED.object, JUST_COMMITTED), NotFoundError);
+  const { decision } = await charter.explain("lena", READ, JUST_COMMITTED.object, JUST_COMMITTED);
+  assert.equal(decision.allowed, false);
+});
+
+test("a flag is a boolean, or what a driver returns for one", async () => {
+  const can = (flag: unknown) => charter.can("lena", READ, PLAIN.object, { ...PLAIN, private: flag as boolean });
+  assert.deepEqual(await Promise.all([0, null, 1].map(can)), [true, true, false]);
+  for (const flag of [undefined, "N", "", 2]) {
+    await assert.rejects(can(flag), { code: "invalid_argument", field: "private" });
+  }
 });
 
 test("a batch judges each row by its own flag", async () => {

@@ -66,3 +66,20 @@ def expect_answers(client: Charter, shares: set[Share]) -> None:
                 allowed == (Share(user, document) in shares),
                 f"{client} answered {allowed} for {user} on {document} at version {client.version}, unlike the model.",
             )
+
+
+def expect_rows_answered(server: Server, token: str) -> None:
+    """Today's SDK asks about rows that are not registered, and gets the same answers from either release."""
+    folder: Change = {"object": {"type": "folder", "external_id": "rows", "parent": "folder:wiki"}}
+    share: Change = {"grant": {"subject": "user:reader", "scope": "folder:rows", "permissions": [PERMISSION]}}
+    with connect(server, token) as client:
+        client.apply([{"user": {"external_id": "reader"}}, folder, share])
+        answers = client.can_each("reader", [(PERMISSION, "page:new", "folder:rows", flag) for flag in [False, True]])
+        expect(answers == [True, False], f"The {server.name} server answered {answers} for an open and a private row.")
+
+
+def expect_parent_alone_accepted(server: Server, token: str) -> None:
+    """An SDK leaves out `private` after an old server has refused it, and may then reach a new server."""
+    check = {"user": "reader", "permission": PERMISSION, "object": "page:new", "parent": "folder:rows"}
+    with connect(server, token) as client:
+        expect(client.request("POST", "check", check)["allowed"], "A check without `private` was denied.")

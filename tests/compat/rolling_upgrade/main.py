@@ -102,6 +102,9 @@ class Installation:
         self.lists.compare(second, first)
         store.expect_tables_of_both_releases(second, first, self.new)
         log_format.expect_access_taken_away(first, second, self.new, self.token)
+        for server in self.servers:
+            application.expect_rows_answered(server, self.token)
+        application.expect_parent_alone_accepted(first, self.token)
         second.stop()
         self.phase("new+down")
         wait_for_tables(first, self.new, self.load.commands[-1].version)

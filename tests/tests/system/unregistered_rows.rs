@@ -2,7 +2,9 @@
 //! check after the row is registered. The ids of each type are serial numbers, so they overlap.
 
 use charter_client::application::{Column, Dialect, Filter, Table};
-use charter_events::{EventMeta, ObjectCreated, ObjectId, ObjectType, Scope, Timestamp};
+use charter_events::{
+    EventMeta, ObjectCreated, ObjectId, ObjectInheritanceChanged, ObjectType, Scope, Timestamp,
+};
 use charter_policy::{FilterQuery, FilterReader, ObjectInParent, Policy};
 use charter_test_services::Database;
 use charter_testkit::{
@@ -37,6 +39,7 @@ struct Application {
     policy: Policy,
     /// The policy after all rows are registered.
     registered: Policy,
+    last_meta: EventMeta,
     now: Timestamp,
 }
 
@@ -63,7 +66,7 @@ impl Application {
                 .apply(&EventMeta { offset, ..events.last().unwrap().0.clone() }, &created.into())
                 .unwrap();
         }
-        Self { policy, registered, now: history.now }
+        Self { policy, registered, last_meta: events.last().unwrap().0.clone(), now: history.now }
     }
 
     fn type_of(&self, object: ObjectId) -> &str {
@@ -96,11 +99,31 @@ impl Application {
         expected.version = self.policy.version();
         let is_unregistered = self.policy.object(row).is_none();
         let Some(parent) = parent else { return expected.allowed() };
-        let object = ObjectInParent::new(parsed(question.object_type), parsed(&row.to_string()), parent);
+        let object =
+            ObjectInParent::new(parsed(question.object_type), parsed(&row.to_string()), parent, false);
         let answer = self.policy.check_with_parent(question.user, &question.key, &object, self.now);
         assert_eq!(answer.decision, expected, "{question:?} on {object:?}");
         assert_eq!(answer.unregistered, is_unregistered);
+        self.assert_private_row_inherits_nothing(question, row, object);
         expected.allowed()
+    }
+
+    /// Compares the check of a row that its table marks as private with that of an object that does not inherit.
+    fn assert_private_row_inherits_nothing(
+        &self,
+        question: &ListQuestion,
+        row: ObjectId,
+        mut object: ObjectInParent,
+    ) {
+        object.is_private = true;
+        let answer = self.policy.check_with_parent(question.user, &question.key, &object, self.now);
+        let mut sealed = self.registered.clone();
+        if sealed.object(row).unwrap().inherits {
+            let meta = EventMeta { offset: sealed.version().plus(1).unwrap(), ..self.last_meta.clone() };
+            sealed.apply(&meta, &ObjectInheritanceChanged { object: row, inherits: false }.into()).unwrap();
+        }
+        let expected = sealed.check(question.user, &question.key, Scope::Object(row), self.now);
+        assert_eq!(answer.decision.allowed(), expected.allowed(), "{question:?} on {object:?}");
     }
 
     fn filter(&self, question: &ListQuestion, parent_types: Option<&[&str]>) -> Filter {

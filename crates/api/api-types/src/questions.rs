@@ -26,17 +26,21 @@ pub struct CheckRequest {
     /// The object, as `<type>:<id or external id>`. Without it, the request is about the whole platform.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub object: Option<String>,
-    /// The container that directly holds the object, such as `project:7`. If Charter knows the object, the parent is
-    /// ignored. Otherwise the decision is that for an object without grants in the parent. Take the parent from the
-    /// stored row, and never from a user's request.
+    /// The container that directly holds the object, such as `project:7`. If Charter knows the object, the parent can
+    /// only take access away. Otherwise the decision is that for an object without grants in the parent. Take the
+    /// parent from the stored row, and never from a user's request.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub parent: Option<String>,
+    /// Whether the stored row is private. It is required with `parent`. A private row has nothing from the containers
+    /// above it, even if Charter knows the object as inheriting.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub private: Option<bool>,
 }
 
 impl CheckRequest {
     /// Creates a check about the caller and the whole platform.
     pub const fn new(permission: PermissionKey) -> Self {
-        Self { user: None, permission, object: None, parent: None }
+        Self { user: None, permission, object: None, parent: None, private: None }
     }
 }
 
@@ -78,12 +82,15 @@ pub struct CheckItem {
     /// The container that directly holds the object, as in a single check.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub parent: Option<String>,
+    /// Whether the stored row is private, as in a single check. It is required with `parent`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub private: Option<bool>,
 }
 
 impl CheckItem {
     /// Creates a check about the whole platform.
     pub const fn new(permission: PermissionKey) -> Self {
-        Self { permission, object: None, parent: None }
+        Self { permission, object: None, parent: None, private: None }
     }
 }
 

@@ -23,7 +23,8 @@ pub struct Entity {
     /// The id. A user can also be named by username or external id, an object by external id.
     pub(crate) id: String,
     /// In an evaluation, a resource's `parent` names the container that holds it, as `"project:7"` or with `type` and
-    /// `id`. The parent counts only if Charter does not know the resource. Other properties are ignored.
+    /// `id`. With a parent, the boolean `private` must say whether the resource is private, which means that it has
+    /// nothing from the containers above it. Other properties are ignored.
     #[serde(default)]
     properties: Option<Map<String, Value>>,
 }
@@ -37,6 +38,11 @@ impl Entity {
         }
         let kind = parent.get("type")?.as_str().filter(|kind| !kind.contains(':'))?;
         Some(format!("{kind}:{}", parent.get("id")?.as_str()?))
+    }
+
+    /// Returns the property `private`, unless it is absent or null.
+    pub(crate) fn private(&self) -> Option<&Value> {
+        self.properties.as_ref()?.get("private").filter(|value| !value.is_null())
     }
 }
 

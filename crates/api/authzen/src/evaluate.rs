@@ -17,7 +17,7 @@ use charter_http_core::{
     body::from_json_value,
     problem::Problem,
     request_context::AuthenticatedRequest,
-    views::{self, Checked},
+    views::{self, Checked, StatedRow},
 };
 use serde_json::{Map, Value};
 
@@ -34,11 +34,11 @@ pub(crate) fn evaluate(request: &AuthenticatedRequest, question: &EvaluationRequ
             let decision = checked.decision.allowed();
             let context = if explain {
                 Some(Reason::Evaluated(decision_context(request, &checked)))
-            } else if checked.is_unregistered() {
+            } else if checked.is_unregistered {
                 Some(Reason::ByParent(ByParent { unregistered: true }))
             } else if checked.parent_differs {
                 Some(Reason::OtherParent(OtherParent { parent_differs: true }))
-            } else if decision {
+            } else if decision || checked.in_parent.is_some() {
                 None
             } else {
                 how_to_ask(request, key, &checked)
@@ -80,19 +80,27 @@ fn evaluate_question(
     }
     let key = names::permission(request, &resource.kind, &action.name).ok_or_else(unknown_action)?;
     views::require_for_objects(request, &key, "action")?;
-    if let Some(parent) = resource.parent() {
-        let object = ObjectReference { object_type: &resource.kind, name: &resource.id };
-        let checked =
-            views::Questions::about(request, Some(&subject.id)).evaluate_in_parent(&key, object, &parent);
-        return Ok((key, checked.map_err(in_resource)?));
+    let questions = views::Questions::about(request, Some(&subject.id));
+    let parent = resource.parent();
+    let row = StatedRow { parent: parent.as_deref(), private: privacy_of(resource)? };
+    let object = ObjectReference { object_type: &resource.kind, name: &resource.id };
+    if let Some(checked) = questions.evaluate_row(&key, object, row).map_err(in_resource)? {
+        return Ok((key, checked));
     }
     let found = request.resolve_object_of(&resource.kind, &resource.id);
     let name = || format!("{}:{}", resource.kind, resource.id);
     let object = found.ok_or_else(|| Problem::no_such("object", &name()).with_field("resource"))?;
-    views::Questions::about(request, Some(&subject.id))
+    questions
         .evaluate_on_object(&key, object, "resource")
         .map_err(|problem| problem.naming("resource", "object", &name()))
         .map(|(subject, decision)| (key, Checked::new(subject, Scope::Object(object), decision)))
+}
+
+/// A text such as `"true"` is refused, because to ignore it would treat a private row as open.
+fn privacy_of(resource: &Entity) -> Result<Option<bool>, Problem> {
+    let not_boolean =
+        || Problem::invalid_member(codes::INVALID_VALUE, "resource.properties.private", "must be a boolean");
+    resource.private().map(|value| value.as_bool().ok_or_else(not_boolean)).transpose()
 }
 
 /// Gives the field of a problem the name that it has in an evaluation.
@@ -100,6 +108,7 @@ fn in_resource(problem: Problem) -> Problem {
     match problem.field() {
         Some("object") => problem.with_field("resource"),
         Some("parent") => problem.with_field("resource.properties.parent"),
+        Some("private") => problem.with_field("resource.properties.private"),
         _ => problem,
     }
 }
@@ -118,7 +127,7 @@ fn decision_context(request: &AuthenticatedRequest, checked: &Checked) -> Decisi
         grants: decision.grants,
         policy_version: decision.policy_version,
         at: decision.at,
-        unregistered: checked.is_unregistered(),
+        unregistered: checked.is_unregistered,
         parent_differs: checked.parent_differs,
     }
 }

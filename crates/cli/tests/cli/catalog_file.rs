@@ -39,6 +39,8 @@ fn application_tries_applies_and_exports_its_file_and_its_rows_are_checked_by_th
     for verb in ["check", "why"] {
         let answer = ada.run(&format!("{verb} me docs.doc.read doc:1 --parent team:7")).done();
         assert!((answer.stdout + &answer.stderr).contains("not registered"));
+        let answer = ada.run(&format!("{verb} me docs.doc.read doc:1 --parent team:7 --private")).done();
+        assert!((answer.stdout + &answer.stderr).contains("as a private row it inherits nothing"));
     }
     let filter = "filter me docs.doc.read doc --within team:7";
     assert!(ada.run(filter).done().stdout.contains("team:7"));

@@ -55,7 +55,7 @@ pub enum Asked {
         permission: PermissionKey,
         scope: Scope,
     },
-    /// A check on an object that Charter did not know. Its scope is the parent.
+    /// A check that the caller's description of the row has decided. Its scope is the parent.
     CheckInParent {
         permission: PermissionKey,
         object: Box<ObjectInParent>,

@@ -9,6 +9,15 @@ pub(crate) struct Check {
     permission: String,
     object: String,
     parent: Option<String>,
+    private: Option<bool>,
+}
+
+impl Check {
+    fn to_sdk(&self) -> application::Check<'_> {
+        let check = application::Check::new(&self.permission, &self.object);
+        let check = self.parent.as_deref().map_or(check, |parent| check.in_parent(parent));
+        self.private.map_or(check, |is_private| check.private(is_private))
+    }
 }
 
 #[derive(Deserialize)]
@@ -20,25 +29,32 @@ pub(crate) struct SingleCheck {
 
 impl SingleCheck {
     pub(crate) async fn can(&self, client: &Charter) -> Result<bool, Error> {
-        let Check { permission, object, parent } = &self.check;
-        match parent {
-            Some(parent) => client.can_in(&self.user, permission, object, parent).await,
-            None => client.can(&self.user, permission, object).await,
+        let Check { permission, object, parent, private } = &self.check;
+        match (parent, *private) {
+            (Some(parent), Some(private)) => {
+                client.can_in(&self.user, permission, object, parent, private).await
+            }
+            (None, None) => client.can(&self.user, permission, object).await,
+            _ => Ok(client.check_each(&self.user, &[self.check.to_sdk()]).await? == [true]),
         }
     }
 
     pub(crate) async fn require(&self, client: &Charter) -> Result<(), Error> {
-        let Check { permission, object, parent } = &self.check;
-        match parent {
-            Some(parent) => client.require_in(&self.user, permission, object, parent).await,
+        let Check { permission, object, parent, private } = &self.check;
+        match parent.as_ref().zip(*private) {
+            Some((parent, private)) => {
+                client.require_in(&self.user, permission, object, parent, private).await
+            }
             None => client.require(&self.user, permission, object).await,
         }
     }
 
     pub(crate) async fn explain(&self, client: &Charter) -> Result<Value, Error> {
-        let Check { permission, object, parent } = &self.check;
-        let explanation = match parent {
-            Some(parent) => client.explain_in(&self.user, permission, object, parent).await?,
+        let Check { permission, object, parent, private } = &self.check;
+        let explanation = match parent.as_ref().zip(*private) {
+            Some((parent, private)) => {
+                client.explain_in(&self.user, permission, object, parent, private).await?
+            }
             None => client.explain(&self.user, permission, object).await?,
         };
         Ok(json!({"allowed": explanation.decision.allowed, "reason_code": explanation.decision.reason_code}))
@@ -51,11 +67,7 @@ pub(crate) async fn effective(client: &Charter, user: &str, object: &str) -> Res
 }
 
 pub(crate) async fn can_each(client: &Charter, user: &str, checks: &[Check]) -> Result<Vec<bool>, Error> {
-    let mut items = Vec::new();
-    for Check { permission, object, parent } in checks {
-        let item = application::Check::new(permission, object);
-        items.push(parent.as_deref().map_or(item, |parent| item.in_parent(parent)));
-    }
+    let items: Vec<_> = checks.iter().map(Check::to_sdk).collect();
     client.check_each(user, &items).await
 }
 

@@ -7,7 +7,7 @@ use crate::{
 use serde_json::{Value, json};
 
 /// Alice views `project:1`, in which `doc:private` does not inherit. She has nothing in `project:2`.
-async fn projects() -> Docs {
+pub(crate) async fn projects() -> Docs {
     let docs = application().await;
     docs.apply(json!([
         {"user": {"external_id": "alice"}},
@@ -22,11 +22,11 @@ async fn projects() -> Docs {
 }
 
 fn item(object: &str, parent: &str) -> Value {
-    json!({"permission": READ, "object": object, "parent": parent})
+    json!({"permission": READ, "object": object, "parent": parent, "private": false})
 }
 
 fn about(user: &str, object: &str, parent: &str) -> Value {
-    json!({"user": user, "permission": READ, "object": object, "parent": parent})
+    json!({"user": user, "permission": READ, "object": object, "parent": parent, "private": false})
 }
 
 #[tokio::test]
@@ -67,7 +67,7 @@ async fn parent_decides_for_an_unregistered_object_and_only_takes_away_from_a_kn
         assert!(!explained.text.contains("ffffffff-"), "{}", explained.text);
         let evaluation = json!({
             "subject": {"type": "user", "id": "alice"}, "action": {"name": READ},
-            "resource": {"type": "doc", "id": id, "properties": {"parent": parent}},
+            "resource": {"type": "doc", "id": id, "properties": {"parent": parent, "private": false}},
         });
         let answer = docs.send("POST", "/access/v1/evaluation", evaluation).await.ok(200).body;
         assert_eq!(answer["decision"], allowed);
@@ -201,7 +201,7 @@ async fn filter_of_another_program_does_not_depend_on_an_applications_containers
     assert_eq!([&filter["top"], &filter["deny"]], [&json!(true), &json!(["s2"])]);
 
     let check = async |parent: &str| {
-        let check = json!({"user": "operator", "permission": key, "object": "server:s9", "parent": parent});
+        let check = json!({"user": "operator", "permission": key, "object": "server:s9", "parent": parent, "private": false});
         docs.api.admin("POST", "/check", check).await
     };
     assert_eq!(check("folder:eu").await.ok(200).body["allowed"], true);

@@ -17,7 +17,7 @@ impl Policy {
             name: object.object_type.as_str().parse().ok()?,
             parent,
             owner: None,
-            inherits: parent.is_some(),
+            inherits: parent.is_some() && !object.is_private,
         };
         let actor = Caller::System.attribution(self);
         let meta = EventMeta { offset: self.version, recorded_at: self.recorded_at, actor };

@@ -15,15 +15,23 @@ pub struct ObjectInParent {
     pub external_id: ExternalId,
     /// The container that directly holds the object. Take the parent from the stored row, and never from a request.
     pub parent: ObjectId,
+    /// Whether the application marks the row as private. The object then has nothing from above, even if it is
+    /// registered as inheriting.
+    pub is_private: bool,
 }
 
 impl ObjectInParent {
     /// The id of the object in a policy from [`Policy::with_stand_in`].
     pub const STAND_IN: ObjectId = ObjectId::from_u128(u128::MAX - 1);
 
-    /// Describes an object and its parent.
-    pub const fn new(object_type: ObjectType, external_id: ExternalId, parent: ObjectId) -> Self {
-        Self { object_type, external_id, parent }
+    /// Describes an object as its row has it.
+    pub const fn new(
+        object_type: ObjectType,
+        external_id: ExternalId,
+        parent: ObjectId,
+        is_private: bool,
+    ) -> Self {
+        Self { object_type, external_id, parent, is_private }
     }
 }
 
@@ -42,6 +50,7 @@ pub struct DecisionInParent {
 impl Policy {
     /// Checks a permission on an object. If the object is not registered, the decision is that for an object without
     /// grants in the named parent. If it is registered in another parent, the named parent can only take access away.
+    /// A private object has only the grants on the object itself, and the platform-wide wildcards.
     ///
     /// The permission is not set for an unknown type, for a parent that is missing or no container, and for an
     /// application's own container that can't hold the type.
@@ -57,15 +66,16 @@ impl Policy {
             return DecisionInParent { decision, unregistered: true, parent_differs: false };
         };
         let stored = self.check(user, key, Scope::Object(id), now);
-        let parent_differs = self.ancestors(id).next() != Some(object.parent);
-        let denial = parent_differs.then(|| self.denial_by_parent(user, key, id, object, &stored)).flatten();
+        let parent_differs = !self.has_parent_of_row(id, object);
+        let denial = self.denial_by_row(user, key, id, object, &stored);
         DecisionInParent { decision: denial.unwrap_or(stored), unregistered: false, parent_differs }
     }
 
-    /// Returns the decision in a named parent that is not the object's, if that decision takes a yes away. The row may
-    /// have moved in its application, so only a grant on the object itself still counts, and not against a ceiling.
+    /// Returns the decision for a registered object as its row describes it, if that decision takes a yes away. The row
+    /// may have moved or become private in its application, so only a grant on the object itself still counts, and not
+    /// against a ceiling of the named parent.
     #[doc(hidden)]
-    pub fn denial_by_parent(
+    pub fn denial_by_row(
         &self,
         user: UserId,
         key: &PermissionKey,
@@ -73,11 +83,27 @@ impl Policy {
         object: &ObjectInParent,
         stored: &Decision,
     ) -> Option<Decision> {
-        let in_parent = stored.allowed().then(|| self.check_unregistered(user, key, object, stored.at))?;
+        if !stored.allowed() {
+            return None;
+        }
         let is_granted_on_object = stored.scope == Some(Scope::Object(id));
+        if self.has_parent_of_row(id, object) {
+            let is_inherited = stored.because == DecisionReason::Grant && !is_granted_on_object;
+            return (object.is_private && is_inherited)
+                .then(|| self.denied(DecisionReason::NotSet, stored.at));
+        }
+        let in_parent = self.check_unregistered(user, key, object, stored.at);
         let stays =
             in_parent.allowed() || (is_granted_on_object && in_parent.because != DecisionReason::Ceiling);
         (!stays).then_some(in_parent)
+    }
+
+    /// A private row of the top level has no parent to name, and has [`ObjectId::UNKNOWN`] in its place.
+    fn has_parent_of_row(&self, id: ObjectId, object: &ObjectInParent) -> bool {
+        match self.ancestors(id).next() {
+            Some(parent) => parent == object.parent,
+            None => object.is_private && object.parent == ObjectId::UNKNOWN,
+        }
     }
 
     /// Returns the id under which an object is registered, in whichever container.
@@ -113,12 +139,13 @@ impl Policy {
             return self.denied(DecisionReason::InactiveSubject, now);
         };
         let requested = self.registered_permission(key);
-        self.check_principal(
-            &mut Evaluator::new(self, now),
-            principal,
-            requested,
-            self.target_in_parent(object),
-        )
+        let target = self.target_in_parent(object);
+        let decision = self.check_principal(&mut Evaluator::new(self, now), principal, requested, target);
+        // The object has no grants of its own, so any deciding grant lies above it.
+        if object.is_private && decision.because == DecisionReason::Grant {
+            return self.denied(DecisionReason::NotSet, now);
+        }
+        decision
     }
 
     fn target_in_parent(&self, object: &ObjectInParent) -> Option<Target> {

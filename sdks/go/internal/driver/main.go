@@ -27,7 +27,7 @@ type call struct {
 	Types, Kinds                []string
 	Repair, Fails               bool
 	Meanwhile                   []charter.Change
-	Body                        any
+	Body, Private               any
 	Heir                        *string
 	Revision                    *uint32
 	View                        charter.RequestView
@@ -213,13 +213,14 @@ func performOnRequests(ctx context.Context, client *charter.Client, c call) (any
 }
 
 func check(ctx context.Context, client *charter.Client, c call) (any, error) {
-	row := charter.StoredRow{Object: c.Object, Parent: c.Parent}
+	row := charter.StoredRow{Object: c.Object, Parent: c.Parent, Private: c.Private}
+	describesRow := c.Parent != "" || c.Private != nil
 	switch {
-	case c.Call == "can" && c.Parent == "":
+	case c.Call == "can" && !describesRow:
 		return client.Can(ctx, c.User, c.Permission, c.Object)
 	case c.Call == "can":
 		return client.CanRow(ctx, c.User, c.Permission, row)
-	case c.Parent == "":
+	case !describesRow:
 		return nil, client.Require(ctx, c.User, c.Permission, c.Object)
 	default:
 		return nil, client.RequireRow(ctx, c.User, c.Permission, row)
@@ -305,7 +306,8 @@ func explain(ctx context.Context, client *charter.Client, c call) (result member
 	if c.Parent == "" {
 		explanation, err = client.Explain(ctx, c.User, c.Permission, c.Object)
 	} else {
-		explanation, err = client.ExplainRow(ctx, c.User, c.Permission, charter.StoredRow{Object: c.Object, Parent: c.Parent})
+		row := charter.StoredRow{Object: c.Object, Parent: c.Parent, Private: c.Private}
+		explanation, err = client.ExplainRow(ctx, c.User, c.Permission, row)
 	}
 	return members{"allowed": explanation.Decision.Allowed, "reason_code": explanation.Decision.Because}, err
 }

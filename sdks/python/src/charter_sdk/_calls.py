@@ -1,25 +1,28 @@
 """The request of each call, and how its response is read. Both clients send these, so this file has no I/O."""
 
 from collections.abc import Callable, Iterable, Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from datetime import UTC, datetime
 from functools import partial
 from secrets import token_hex
 from time import time_ns
+from types import EllipsisType
 from typing import Any, Generic, Literal, TypeVar, get_args
 from urllib.parse import quote, urlencode
 
 from . import _replies
 from .access_requests import AccessRequest, RequestView
-from .errors import Denied, invalid_argument
+from .errors import Denied, Invalid, invalid_argument
 from .filter import Filter
 from .items import AccessItem, Change, ChangeResult, GrantItem, ObjectItem, RoleItem, UserItem
 
 T = TypeVar("T")
 Key = TypeVar("Key", bound=str)
 
-# A permission and an object. The object's parent may follow, and then whether its row is private.
-Check = tuple[Key, str] | tuple[Key, str, str | None] | tuple[Key, str, str | None, bool]
+# Whether a row is private. None is the NULL of a column, which counts as false. `...` stands for no value.
+Privacy = bool | None | EllipsisType
+# A permission and an object. The object's parent may follow, together with whether its row is private.
+Check = tuple[Key, str] | tuple[Key, str, None] | tuple[Key, str, str | None, Privacy]
 
 CHECKS_MAX = 1000
 PAGE_ROWS = 500
@@ -39,6 +42,14 @@ class Call(Generic[T]):
     may_be_answer: bool = False
     # Only a request of the feed has this: how long the server may wait for a change.
     feed_wait_seconds: int | None = None
+    # Only checks have this: it returns the body for a server of release 0.6.0, which refuses the member `private`.
+    body_without_private: Callable[[], object] | None = None
+
+    def for_server_that_refused(self, refusal: Invalid) -> "Call[T] | None":
+        """Returns the call to send in place of this call, if the server has refused `private`."""
+        if self.body_without_private is None or refusal.code != "unknown_member":
+            return None
+        return replace(self, body=self.body_without_private(), body_without_private=None)
 
 
 @dataclass(frozen=True)
@@ -111,24 +122,46 @@ def change_headers(key: str | None = None) -> dict[str, str]:
     return {"Idempotency-Key": key or new_idempotency_key()}
 
 
-def check(permission: str, reference: str, parent: str | None = None, private: bool = False) -> dict[str, str]:
-    row = {"permission": permission, "object": named_object(reference)}
-    # If Charter does not know a private row yet, it would answer with the access of the parent.
-    if parent is not None and not private:
+def check(permission: str, reference: str, parent: str | None = None, private: Privacy = ...) -> dict[str, object]:
+    row: dict[str, object] = {"permission": permission, "object": named_object(reference)}
+    if parent is not None:
         row["parent"] = named_object(parent, "parent")
+    if parent is not None or private is not ...:
+        row["private"] = is_private(private)
     return row
+
+
+def is_private(private: Privacy) -> bool:
+    if private is ...:
+        raise invalid_argument("private", "is required with `parent`: pass False if the table has no private rows")
+    # SQLite and MySQL return a boolean as 0 or 1. A text such as "N" would read as true.
+    if private not in (True, False, None):
+        raise invalid_argument("private", "must be a boolean")
+    return bool(private)
+
+
+def without_private(row: Mapping[str, object]) -> dict[str, object]:
+    """A private row names no parent then, so that it is denied until the server knows it."""
+    left_out = ("private", "parent") if row.get("private") else ("private",)
+    return {name: value for name, value in row.items() if name not in left_out}
 
 
 def checks(user: str, questions: Iterable[Check[Key]]) -> list[Call[list[bool]]]:
     named_user(user)
     rows = [check(*question) for question in questions]
-    calls = []
-    for first in range(0, len(rows), CHECKS_MAX):
-        batch = rows[first : first + CHECKS_MAX]
-        body = {"user": user, "checks": batch, "deny_unknown_objects": True}
-        read = partial(_replies.one_for_each, name="allowed", kind=bool, count=len(batch))
-        calls.append(Call("POST", "check/batch/short", body, read, is_applications_own=True))
-    return calls
+    return [batch(user, rows[first : first + CHECKS_MAX]) for first in range(0, len(rows), CHECKS_MAX)]
+
+
+def batch(user: str, rows: list[dict[str, object]]) -> Call[list[bool]]:
+    body = {"user": user, "checks": rows, "deny_unknown_objects": True}
+    return Call(
+        "POST",
+        "check/batch/short",
+        body,
+        partial(_replies.one_for_each, name="allowed", kind=bool, count=len(rows)),
+        is_applications_own=True,
+        body_without_private=lambda: {**body, "checks": [without_private(row) for row in rows]},
+    )
 
 
 def denial(permission: str) -> Denied:
@@ -168,9 +201,10 @@ def who_can(permission: str, reference: str, cursor: str | None) -> Call[_replie
     return Call("POST", "who-can", body, read)
 
 
-def explain(user: str, permission: str, reference: str, parent: str | None, private: bool) -> Call[dict[str, Any]]:
+def explain(user: str, permission: str, reference: str, parent: str | None, private: Privacy) -> Call[dict[str, Any]]:
     body = {"user": named_user(user), **check(permission, reference, parent, private)}
-    return Call("POST", "explain", body, partial(_replies.document, name="decision", kind=dict))
+    read = partial(_replies.document, name="decision", kind=dict)
+    return Call("POST", "explain", body, read, body_without_private=lambda: without_private(body))
 
 
 def effective(user: str, reference: str) -> Call[dict[str, Any]]:

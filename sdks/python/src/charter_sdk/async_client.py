@@ -12,13 +12,14 @@ import httpx
 
 from . import _calls, _catalog, _customers, _other_routes
 from ._base import BaseClient, Permission
+from ._calls import Privacy
 from ._connections import LoopPools, PerProcess
 from ._feed import FeedPosition, feed_query
 from ._session import Session, append, require_response_to, unreachable
 from ._statement import SPARE_SECONDS, Statement, beginning
 from .access_requests import AccessRequest, RequestView
 from .comparison import Comparison, Kind
-from .errors import CharterError, NotFound, Unavailable
+from .errors import CharterError, Invalid, NotFound, Unavailable
 from .feed import FeedPage, FeedStart
 from .filter import Filter
 from .items import Change, ChangeResult
@@ -58,28 +59,28 @@ class AsyncCharter(BaseClient[Permission]):
         await self._pools.get().close_of_running_loop()
 
     def can(
-        self, user: str, permission: Permission, object: str, *, parent: str | None = None, private: bool = False
+        self, user: str, permission: Permission, object: str, *, parent: str | None = None, private: Privacy = ...
     ) -> Coroutine[Any, Any, bool]:
         """Says whether the user has the permission on the object, such as `doc:42`. An outage raises `Unavailable`.
 
         With a `parent`, Charter need not know the object. Take both from the stored row, and never from a request.
-        A `private` row gets nothing from its parent, so it is denied until Charter knows it.
+        A `parent` needs `private`, which says whether your table marks the row as having nothing from above.
         """
         return PendingAnswer(self._can(user, permission, object, parent, private))
 
-    async def _can(self, user: str, permission: Permission, object: str, parent: str | None, private: bool) -> bool:
+    async def _can(self, user: str, permission: Permission, object: str, parent: str | None, private: Privacy) -> bool:
         answers = await self.can_each(user, [(permission, object, parent, private)])
         return answers[0]
 
     async def require(
-        self, user: str, permission: Permission, object: str, *, parent: str | None = None, private: bool = False
+        self, user: str, permission: Permission, object: str, *, parent: str | None = None, private: Privacy = ...
     ) -> None:
         """Raises `Denied` unless the user has the permission on the object."""
         if not await self.can(user, permission, object, parent=parent, private=private):
             raise _calls.denial(permission)
 
     async def can_each(self, user: str, checks: Iterable[_calls.Check[Permission]]) -> list[bool]:
-        """Answers each tuple of a permission, an object, and optionally `parent` and `private`, 1,000 at a time."""
+        """Answers each tuple of a permission, an object, and optionally both `parent` and `private`."""
         return [allowed for call in _calls.checks(user, checks) for allowed in await self._send(call)]
 
     async def filter(
@@ -305,7 +306,7 @@ class AsyncCharter(BaseClient[Permission]):
                 return
 
     async def explain(
-        self, user: str, permission: Permission, object: str, *, parent: str | None = None, private: bool = False
+        self, user: str, permission: Permission, object: str, *, parent: str | None = None, private: Privacy = ...
     ) -> dict[str, Any]:
         """Returns the `decision` with its reasons and grants, as the API describes it."""
         return await self._send(_calls.explain(user, permission, object, parent, private))
@@ -387,6 +388,11 @@ class AsyncCharter(BaseClient[Permission]):
         while True:
             try:
                 return await self._attempt(call)
+            except Invalid as refusal:
+                replacement = call.for_server_that_refused(refusal)
+                if replacement is None:
+                    raise
+                return await self._send(replacement)
             except Unavailable as error:
                 pause = self._session.pause_after(error, next(attempts))
                 if pause is None:

@@ -12,13 +12,14 @@ import httpx
 
 from . import _calls, _catalog, _customers, _other_routes
 from ._base import BaseClient, Permission
+from ._calls import Privacy
 from ._connections import PerProcess
 from ._feed import FeedPosition, feed_query
 from ._session import Session, append, require_response_to, unreachable
 from ._statement import SPARE_SECONDS, Statement, beginning
 from .access_requests import AccessRequest, RequestView
 from .comparison import Comparison, Kind
-from .errors import CharterError, NotFound, Unavailable
+from .errors import CharterError, Invalid, NotFound, Unavailable
 from .feed import FeedPage, FeedStart
 from .filter import Filter
 from .items import Change, ChangeResult
@@ -55,24 +56,24 @@ class Charter(BaseClient[Permission]):
         self._http.get().close()
 
     def can(
-        self, user: str, permission: Permission, object: str, *, parent: str | None = None, private: bool = False
+        self, user: str, permission: Permission, object: str, *, parent: str | None = None, private: Privacy = ...
     ) -> bool:
         """Says whether the user has the permission on the object, such as `doc:42`. An outage raises `Unavailable`.
 
         With a `parent`, Charter need not know the object. Take both from the stored row, and never from a request.
-        A `private` row gets nothing from its parent, so it is denied until Charter knows it.
+        A `parent` needs `private`, which says whether your table marks the row as having nothing from above.
         """
         return self.can_each(user, [(permission, object, parent, private)])[0]
 
     def require(
-        self, user: str, permission: Permission, object: str, *, parent: str | None = None, private: bool = False
+        self, user: str, permission: Permission, object: str, *, parent: str | None = None, private: Privacy = ...
     ) -> None:
         """Raises `Denied` unless the user has the permission on the object."""
         if not self.can(user, permission, object, parent=parent, private=private):
             raise _calls.denial(permission)
 
     def can_each(self, user: str, checks: Iterable[_calls.Check[Permission]]) -> list[bool]:
-        """Answers each tuple of a permission, an object, and optionally `parent` and `private`, 1,000 at a time."""
+        """Answers each tuple of a permission, an object, and optionally both `parent` and `private`."""
         return [allowed for call in _calls.checks(user, checks) for allowed in self._send(call)]
 
     def filter(
@@ -297,7 +298,7 @@ class Charter(BaseClient[Permission]):
                 return
 
     def explain(
-        self, user: str, permission: Permission, object: str, *, parent: str | None = None, private: bool = False
+        self, user: str, permission: Permission, object: str, *, parent: str | None = None, private: Privacy = ...
     ) -> dict[str, Any]:
         """Returns the `decision` with its reasons and grants, as the API describes it."""
         return self._send(_calls.explain(user, permission, object, parent, private))
@@ -378,6 +379,11 @@ class Charter(BaseClient[Permission]):
         while True:
             try:
                 return self._attempt(call)
+            except Invalid as refusal:
+                replacement = call.for_server_that_refused(refusal)
+                if replacement is None:
+                    raise
+                return self._send(replacement)
             except Unavailable as error:
                 pause = self._session.pause_after(error, next(attempts))
                 if pause is None:

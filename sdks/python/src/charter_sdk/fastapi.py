@@ -12,6 +12,7 @@ from fastapi.concurrency import run_in_threadpool
 
 from ._asgi_middleware import WaitForSync
 from ._base import Permission
+from ._calls import Privacy
 from .async_client import AsyncCharter
 from .client import Charter
 from .errors import CharterError, Conflict, Denied, Invalid, NotFound, Unavailable
@@ -36,12 +37,12 @@ class StoredRow:
     A parent from the URL would let a user name their own project. An id from the URL may be spelled `007`, which
     Charter would not recognise as the private `task:7`.
 
-    A `private` row gets nothing from its parent, so it is denied until Charter knows it.
+    `private` says whether your table marks the row as having nothing from above. Pass False if it has no such column.
     """
 
     object: str
     parent: str
-    private: bool = False
+    private: bool | None
 
 
 class Guard(Generic[Permission]):
@@ -105,8 +106,7 @@ class Guard(Generic[Permission]):
         ) -> None:
             if row is None:
                 raise _denial(permission, status)
-            parent = None if row.private else row.parent
-            if not await _is_allowed(charter, user, permission, row.object, parent):
+            if not await _is_allowed(charter, user, permission, row.object, row.parent, row.private):
                 raise _denial(permission, status)
 
         return params.Depends(check)
@@ -117,12 +117,13 @@ async def _is_allowed(
     user: str,
     permission: Permission,
     object: str,
-    parent: str | None,
+    parent: str | None = None,
+    private: Privacy = ...,
 ) -> bool:
     try:
         if isinstance(charter, AsyncCharter):
-            return await charter.can(user, permission, object, parent=parent)
-        return await run_in_threadpool(charter.can, user, permission, object, parent=parent)
+            return await charter.can(user, permission, object, parent=parent, private=private)
+        return await run_in_threadpool(charter.can, user, permission, object, parent=parent, private=private)
     except NotFound:
         # A user whom Charter doesn't know has no permission.
         return False

@@ -273,7 +273,7 @@ impl Tracker {
     pub(super) async fn can_in_project(&self, user: u8, task: u8, project: u8) -> bool {
         let question = json!({
             "user": user.to_string(), "permission": READ,
-            "object": format!("task:{task}"), "parent": format!("project:{project}"),
+            "object": format!("task:{task}"), "parent": format!("project:{project}"), "private": false,
         });
         let response = self.application.post("/api/v1/check", &question).await.unwrap().expect(200).unwrap();
         response.body["allowed"] == true

@@ -16,8 +16,9 @@ use std::fs;
 const FEED: &str = "/api/v1/access-changes?permission=tracker.task.read&type=task";
 
 async fn may_read(application: &Caller, user: &str, task: &str) -> bool {
-    let check =
-        json!({"user": user, "permission": "tracker.task.read", "object": task, "parent": "project:2"});
+    let check = json!({
+        "user": user, "permission": "tracker.task.read", "object": task, "parent": "project:2", "private": false,
+    });
     post(application, "/check", check).await.accepted()["allowed"].as_bool().unwrap()
 }
 

@@ -7,7 +7,7 @@
 mod remembering;
 mod with_parent;
 
-pub use with_parent::Checked;
+pub use with_parent::{Checked, StatedRow};
 
 use super::decisions::decision_if;
 use crate::{

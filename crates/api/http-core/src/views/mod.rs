@@ -16,7 +16,7 @@ pub use decisions::{
 };
 pub use deprecations::deprecation_warnings;
 pub use evaluate::{
-    Checked, QuestionSubject, Questions, decision_for_stranger, decision_without_token, effective,
+    Checked, QuestionSubject, Questions, StatedRow, decision_for_stranger, decision_without_token, effective,
     question_object, question_subject, question_type, require_for_objects, require_in_catalog,
 };
 pub use folders::Folders;

@@ -61,7 +61,7 @@ pub(crate) async fn short(
             match &evaluated {
                 Row::UnknownObject => unknown_objects.push(index as u64),
                 Row::DoesNotApply => does_not_apply.push(index as u64),
-                Row::Checked(checked) if checked.is_unregistered() => unregistered_objects.push(index as u64),
+                Row::Checked(checked) if checked.is_unregistered => unregistered_objects.push(index as u64),
                 Row::Checked(checked) if checked.parent_differs => differing_parents.push(index as u64),
                 Row::Checked(_) => {}
             }
@@ -121,7 +121,7 @@ fn evaluate(
     let is_unknown_object = |problem: &Problem| {
         problem.code() == "not_found" && matches!(problem.field(), Some("object" | "parent"))
     };
-    let result = questions.check(item.permission, item.object, item.parent);
+    let result = questions.check(item.permission, item.object, item.row);
     let refuses_batch = |problem: &Problem| !(batch.deny_unknown_objects && is_unknown_object(problem));
     // Remember only the first check and the error, because one batch would displace all other checks.
     if index == 0 || result.as_ref().is_err_and(refuses_batch) {
@@ -163,7 +163,7 @@ fn denial(request: &AuthenticatedRequest, reason_code: dto::DecisionReason) -> d
 /// Adds the place in a batch to a problem with a member of one check.
 fn in_batch(problem: Problem, index: usize) -> Problem {
     match problem.field() {
-        Some(member @ ("permission" | "object" | "parent")) => {
+        Some(member @ ("permission" | "object" | "parent" | "private")) => {
             let field = format!("checks[{index}].{member}");
             problem.with_field(&field)
         }

@@ -3,6 +3,7 @@
 
 use charter_api_types as dto;
 use charter_events::PermissionKey;
+use charter_http_core::views::StatedRow;
 use serde::{
     Deserialize, Deserializer,
     de::{MapAccess, Visitor, value::MapAccessDeserializer},
@@ -15,13 +16,14 @@ pub(super) struct Question<'a> {
     pub(super) user: Option<&'a str>,
     pub(super) permission: &'a PermissionKey,
     pub(super) object: Option<&'a str>,
-    pub(super) parent: Option<&'a str>,
+    pub(super) row: StatedRow<'a>,
 }
 
 impl<'a> Question<'a> {
     pub(super) fn of(request: &'a dto::CheckRequest) -> Self {
-        let dto::CheckRequest { user, permission, object, parent, .. } = request;
-        Self { user: user.as_deref(), permission, object: object.as_deref(), parent: parent.as_deref() }
+        let dto::CheckRequest { user, permission, object, parent, private, .. } = request;
+        let row = StatedRow { parent: parent.as_deref(), private: *private };
+        Self { user: user.as_deref(), permission, object: object.as_deref(), row }
     }
 
     /// Reads a valid body whose values have no escapes, and whose permission is found.
@@ -29,8 +31,8 @@ impl<'a> Question<'a> {
         body: &'a [u8],
         find_key: impl Fn(&str) -> Option<&'a PermissionKey>,
     ) -> Option<Self> {
-        let SentQuestion { user, permission, object, parent } = read_object(body)?;
-        Some(Self { user, permission: find_key(permission)?, object, parent })
+        let SentQuestion { user, permission, object, parent, private } = read_object(body)?;
+        Some(Self { user, permission: find_key(permission)?, object, row: StatedRow { parent, private } })
     }
 }
 
@@ -46,16 +48,16 @@ pub(super) struct Batch<'a> {
 pub(super) struct Check<'a> {
     pub(super) permission: &'a PermissionKey,
     pub(super) object: Option<&'a str>,
-    pub(super) parent: Option<&'a str>,
+    pub(super) row: StatedRow<'a>,
 }
 
 impl<'a> Batch<'a> {
     pub(super) fn of(request: &'a dto::CheckBatchRequest) -> Self {
         let dto::CheckBatchRequest { user, checks, deny_unknown_objects, .. } = request;
-        let checks = checks.iter().map(|dto::CheckItem { permission, object, parent, .. }| Check {
+        let checks = checks.iter().map(|dto::CheckItem { permission, object, parent, private, .. }| Check {
             permission,
             object: object.as_deref(),
-            parent: parent.as_deref(),
+            row: StatedRow { parent: parent.as_deref(), private: *private },
         });
         Self { user: user.as_deref(), checks: checks.collect(), deny_unknown_objects: *deny_unknown_objects }
     }
@@ -71,7 +73,7 @@ impl<'a> Batch<'a> {
             checks.push(Check {
                 permission: find_key(check.permission)?,
                 object: check.object,
-                parent: check.parent,
+                row: StatedRow { parent: check.parent, private: check.private },
             });
         }
         Some(Self { user: sent.user, checks, deny_unknown_objects: sent.deny_unknown_objects })
@@ -90,6 +92,7 @@ struct SentQuestion<'a> {
     permission: &'a str,
     object: Option<&'a str>,
     parent: Option<&'a str>,
+    private: Option<bool>,
 }
 
 #[derive(Deserialize)]
@@ -108,6 +111,7 @@ struct SentCheck<'a> {
     permission: &'a str,
     object: Option<&'a str>,
     parent: Option<&'a str>,
+    private: Option<bool>,
 }
 
 /// Derived code alone would also accept an array in place of an object.
@@ -197,9 +201,11 @@ mod tests {
 
     #[test]
     fn no_changed_byte_makes_the_readers_disagree() {
-        for members in
-            [[MEMBERS[0], MEMBERS[9]], [MEMBERS[16], MEMBERS[18]], [MEMBERS[16], r#""parent":"a:1""#]]
-        {
+        for members in [
+            [MEMBERS[0], MEMBERS[9]],
+            [MEMBERS[16], MEMBERS[18]],
+            [MEMBERS[16], r#""parent":"a:1","private":true"#],
+        ] {
             let body = format!(" {{{}}} ", members.join(",")).into_bytes();
             assert!(assert_readers_agree(&body));
             for position in 0..body.len() {

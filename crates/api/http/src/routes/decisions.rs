@@ -28,7 +28,7 @@ use charter_http_core::{
 pub(crate) async fn check(request: AuthenticatedRequest, body: JsonBytes) -> ApiResult<JsonText> {
     let unusual;
     let find_key = |key: &str| request.policy.permission(key).map(|known| known.key);
-    let Question { user, permission, object, parent } = match Question::read_usual(&body.0, find_key) {
+    let Question { user, permission, object, row } = match Question::read_usual(&body.0, find_key) {
         Some(question) => question,
         None => {
             unusual = parse(&body.0)?;
@@ -39,7 +39,7 @@ pub(crate) async fn check(request: AuthenticatedRequest, body: JsonBytes) -> Api
         request.policy.preload_references_of_check(user, object);
     }
     let questions = Questions::about(&request, user);
-    let result = questions.check(permission, object, parent);
+    let result = questions.check(permission, object, row);
     questions.remember(permission, object, &result);
     let decision = questions.response_to(&result?, permission);
     Ok(ApiResponse::ok(request.policy.version(), decision_json(&decision)?))
@@ -56,14 +56,11 @@ pub(crate) async fn explain(
     request: AuthenticatedRequest,
     body: Body<dto::CheckRequest>,
 ) -> ApiResult<dto::Explanation> {
-    let question = body.value;
-    let user = question.user.as_deref();
-    let object = question.object.as_deref();
-    let permission = &question.permission;
+    let Question { user, permission, object, row } = Question::of(&body.value);
     let questions = Questions::about(&request, user).unrecorded();
-    let checked = questions.check(permission, object, question.parent.as_deref())?;
+    let checked = questions.check(permission, object, row)?;
     let shown = questions.response_to(&checked, permission);
-    let Checked { subject, scope, decision, in_parent, parent_differs } = checked;
+    let Checked { subject, scope, decision, in_parent, .. } = checked;
     let scope = if in_parent.is_some() { STAND_IN } else { scope };
     let request = match &in_parent {
         Some(object) => request.with_stand_in(object)?,

@@ -41,9 +41,12 @@ pub(crate) struct Check {
     pub(super) permission: PermissionKey,
     /// Object as `type:id`, such as server:s1 [default: platform-wide]
     pub(super) object: Option<String>,
-    /// The container that holds the object, such as project:7. It counts only if the object is not registered
+    /// The container that holds the object, such as project:7. With it, the object need not be registered
     #[arg(long, value_name = "CONTAINER", requires = "object")]
     pub(super) parent: Option<String>,
+    /// Treat the object as a private row, which has nothing from the containers above it
+    #[arg(long, requires = "object")]
+    pub(super) private: bool,
     #[command(flatten)]
     pub(super) as_of: AsOfArgs,
 }
@@ -134,6 +137,7 @@ impl Check {
         request.user = user_unless_me(&self.user);
         request.object = resolve_optional(&client, self.object).await?;
         request.parent = resolve_optional(&client, self.parent).await?;
+        request.private = (self.private || request.parent.is_some()).then_some(self.private);
         client.post_query(path, &self.as_of.query(), &request).await
     }
 }
@@ -154,11 +158,16 @@ fn note_only_platform_wide(app: &App, is_platform_wide: bool) {
 
 pub(crate) async fn check(app: &App, args: Check) -> Outcome {
     let is_platform_wide = args.object.is_none();
+    let is_private = args.private;
     let answer = args.send(app, "/check").await?;
     let decision: Decision = answer.parse()?;
     app.out.value(&answer.body, || yes_or_no(app, &decision))?;
     if decision.unregistered && app.out.format() == Format::Table {
-        app.out.note("The object is not registered, so it inherits from the stated parent.");
+        app.out.note(if is_private {
+            "The object is not registered, and as a private row it inherits nothing."
+        } else {
+            "The object is not registered, so it inherits from the stated parent."
+        });
     }
     if decision.parent_differs && app.out.format() == Format::Table {
         app.out

@@ -29,9 +29,12 @@ pub(crate) struct Args {
     permission: Option<PermissionKey>,
     /// Object as `type:id`, such as server:s1 [default: platform-wide]
     object: Option<String>,
-    /// The container that holds the object, such as project:7. It counts only if the object is not registered
+    /// The container that holds the object, such as project:7. With it, the object need not be registered
     #[arg(long, value_name = "CONTAINER", requires = "object")]
     parent: Option<String>,
+    /// Treat the object as a private row, which has nothing from the containers above it
+    #[arg(long, requires = "object")]
+    private: bool,
     /// Explain what a gateway does with this request: a method, and a path or URL
     #[arg(long, value_name = "REQUEST", conflicts_with_all = ["permission", "object"])]
     request: Option<String>,
@@ -64,8 +67,8 @@ pub(crate) async fn run(app: &App, args: Args) -> Outcome {
     let user = args.user.unwrap_or_else(|| "me".to_owned());
     let as_of = args.as_of;
     if let Some(permission) = args.permission {
-        return explain(app, Check { user, permission, object: args.object, parent: args.parent, as_of })
-            .await;
+        let Args { object, parent, private, .. } = args;
+        return explain(app, Check { user, permission, object, parent, private, as_of }).await;
     }
     let query = [("request", args.request.unwrap_or_default())];
     let client = app.client()?;
@@ -80,7 +83,8 @@ pub(crate) async fn run(app: &App, args: Args) -> Outcome {
         if let Some(object) = &route.object {
             require_external_id(&client, object).await?;
         }
-        return explain(app, Check { user, permission, object: route.object, parent: None, as_of }).await;
+        let check = Check { user, permission, object: route.object, parent: None, private: false, as_of };
+        return explain(app, check).await;
     }
     let (is_allowed, cause) = match (route.refusal, route.allow.as_deref()) {
         (Some(refusal), _) => (false, refusal),

@@ -79,6 +79,7 @@ enum BlockAsked {
     Visit,
     LogRead,
     CheckInParent { key: usize, parent: usize, object_type: ObjectType, external_id: ExternalId },
+    CheckOfPrivateRow { key: usize, parent: usize, object_type: ObjectType, external_id: ExternalId },
 }
 
 #[derive(Serialize, Deserialize)]
@@ -173,12 +174,16 @@ impl<'a> Encoder<'a> {
             Asked::Check { permission, .. } => {
                 BlockAsked::Check { key: self.keys.insert_full(permission).0, object }
             }
-            Asked::CheckInParent { permission, object } => BlockAsked::CheckInParent {
-                key: self.keys.insert_full(permission).0,
-                parent: self.id(object.parent.as_uuid()),
-                object_type: object.object_type.clone(),
-                external_id: object.external_id.clone(),
-            },
+            Asked::CheckInParent { permission, object } => {
+                let key = self.keys.insert_full(permission).0;
+                let parent = self.id(object.parent.as_uuid());
+                let ObjectInParent { object_type, external_id, .. } = (**object).clone();
+                if object.is_private {
+                    BlockAsked::CheckOfPrivateRow { key, parent, object_type, external_id }
+                } else {
+                    BlockAsked::CheckInParent { key, parent, object_type, external_id }
+                }
+            }
             Asked::List { permission } => BlockAsked::List { key: self.keys.insert_full(permission).0 },
             Asked::Effective { .. } => BlockAsked::Effective { object },
             Asked::Visit => BlockAsked::Visit,
@@ -220,10 +225,13 @@ impl Block {
             BlockAsked::Check { key, object } => {
                 Asked::Check { permission: self.keys.get(key)?.clone(), scope: scope(object)? }
             }
-            BlockAsked::CheckInParent { key, parent, ref object_type, ref external_id } => {
+            BlockAsked::CheckInParent { key, parent, ref object_type, ref external_id }
+            | BlockAsked::CheckOfPrivateRow { key, parent, ref object_type, ref external_id } => {
                 let parent = ObjectId::new(*self.ids.get(parent)?);
-                let object = Box::new(ObjectInParent::new(object_type.clone(), external_id.clone(), parent));
-                Asked::CheckInParent { permission: self.keys.get(key)?.clone(), object }
+                let is_private = matches!(asked, BlockAsked::CheckOfPrivateRow { .. });
+                let object =
+                    ObjectInParent::new(object_type.clone(), external_id.clone(), parent, is_private);
+                Asked::CheckInParent { permission: self.keys.get(key)?.clone(), object: Box::new(object) }
             }
             BlockAsked::List { key } => Asked::List { permission: self.keys.get(key)?.clone() },
             BlockAsked::Effective { object } => Asked::Effective { scope: scope(object)? },
@@ -259,8 +267,9 @@ mod tests {
         let permission = format!("docs.page.read{number}").parse().unwrap();
         let place = ObjectId::from_u128(id(3));
         let asked = if number.is_multiple_of(2) {
-            let object =
-                ObjectInParent::new("page".parse().unwrap(), "x".repeat(256).parse().unwrap(), place);
+            let external_id = "x".repeat(256).parse().unwrap();
+            let is_private = number.is_multiple_of(4);
+            let object = ObjectInParent::new("page".parse().unwrap(), external_id, place, is_private);
             Asked::CheckInParent { permission, object: Box::new(object) }
         } else {
             Asked::Check { permission, scope: Scope::Object(place) }

@@ -135,8 +135,11 @@ pub(crate) async fn explain(request: AuthenticatedRequest) -> ApiResult<dto::Rec
         Asked::Check { permission, scope } => Some(explain_check(&then, &row, permission, *scope).await?),
         Asked::CheckInParent { permission, object } => {
             let with_object = then.with_stand_in(object)?;
-            let explained = explain_check(&with_object, &row, permission, STAND_IN).await?;
-            Some(without_stand_in(explained, then.policy.registered_as(object).is_some()))
+            let mut explained = explain_check(&with_object, &row, permission, STAND_IN).await?;
+            let in_parent = then.policy.check_with_parent(row.question.user, permission, object, then.now);
+            explained.decision.unregistered = in_parent.unregistered;
+            explained.decision.parent_differs = in_parent.parent_differs;
+            Some(without_stand_in(explained, object))
         }
         _ => None,
     };

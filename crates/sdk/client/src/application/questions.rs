@@ -76,34 +76,52 @@ pub struct Check<'a> {
     permission: &'a str,
     object: &'a str,
     parent: Option<&'a str>,
-    is_private: bool,
+    is_private: Option<bool>,
 }
 
 impl<'a> Check<'a> {
     /// Creates the check of a permission on an object.
     pub const fn new(permission: &'a str, object: &'a str) -> Self {
-        Self { permission, object, parent: None, is_private: false }
+        Self { permission, object, parent: None, is_private: None }
     }
 
-    /// Names the object's parent, as [`Charter::can_in`] does.
+    /// Names the object's parent, as [`Charter::can_in`] does. The check then also needs [`Self::private`].
     pub const fn in_parent(self, parent: &'a str) -> Self {
-        Self { parent: if self.is_private { None } else { Some(parent) }, ..self }
+        Self { parent: Some(parent), ..self }
     }
 
-    /// Says whether your table marks the row as private. A private row is denied until Charter knows it, and never gets
-    /// the access of the parent that you name.
+    /// Says whether your table marks the row as private. A private row has nothing from the containers above it.
     pub const fn private(self, is_private: bool) -> Self {
-        Self { parent: if is_private { None } else { self.parent }, is_private, ..self }
+        Self { is_private: Some(is_private), ..self }
     }
 
-    fn to_item(self) -> Result<CheckItem, Error> {
+    pub(super) fn to_item(self) -> Result<CheckItem, Error> {
         ObjectName::parse(self.object)?;
         self.parent.map(ObjectName::parse).transpose()?;
+        if self.parent.is_some() && self.is_private.is_none() {
+            let detail = "`private` is required with a parent: pass `false` if the table has no private rows";
+            return Err(Error::invalid_argument(detail));
+        }
         let mut item = CheckItem::new(parsed("permission", self.permission)?);
         item.object = Some(self.object.to_owned());
         item.parent = self.parent.map(str::to_owned);
+        item.private = self.is_private;
         Ok(item)
     }
+}
+
+/// Whether a server of release 0.6.0 has refused a check, because it does not know `private`.
+pub(super) fn is_refusal_of_private(error: &Error) -> bool {
+    error.code() == "unknown_member"
+}
+
+/// Returns a check for a server of release 0.6.0. A private row names no parent, so that it is denied until that server
+/// knows it.
+pub(super) fn without_private(mut item: CheckItem) -> CheckItem {
+    if item.private.take() == Some(true) {
+        item.parent = None;
+    }
+    item
 }
 
 impl Charter {
@@ -119,7 +137,8 @@ impl Charter {
     }
 
     /// Like [`Self::can`], for a row that need not be registered. If Charter doesn't know the object, the answer is
-    /// that for an object without grants in the parent, such as `project:7`.
+    /// that for an object without grants in the parent, such as `project:7`. If your table marks the row as private,
+    /// the row has nothing from the containers above it.
     ///
     /// Take both the object and the parent from the stored row. With ids from a URL, a user could name their own
     /// project for another user's task.
@@ -129,9 +148,10 @@ impl Charter {
         permission: impl AsRef<str>,
         object: &str,
         parent: &str,
+        is_private: bool,
     ) -> Result<bool, Error> {
-        Ok(self.check_each(user, &[Check::new(permission.as_ref(), object).in_parent(parent)]).await?
-            == [true])
+        let check = Check::new(permission.as_ref(), object).in_parent(parent).private(is_private);
+        Ok(self.check_each(user, &[check]).await? == [true])
     }
 
     /// Fails with the kind `Denied` unless the user [can](Self::can_in).
@@ -141,9 +161,10 @@ impl Charter {
         permission: impl AsRef<str>,
         object: &str,
         parent: &str,
+        is_private: bool,
     ) -> Result<(), Error> {
         let permission = permission.as_ref();
-        if self.can_in(user, permission, object, parent).await? {
+        if self.can_in(user, permission, object, parent, is_private).await? {
             Ok(())
         } else {
             Err(Error::denied(permission))
@@ -169,15 +190,24 @@ impl Charter {
         let items = checks.iter().map(|check| check.to_item()).collect::<Result<Vec<_>, _>>()?;
         let mut allowed = Vec::with_capacity(items.len());
         for batch in items.chunks(BATCH_CHECKS_MAX) {
-            let mut body = CheckBatchRequest::new(batch.to_vec());
-            body.user = Some(user.to_owned());
-            body.deny_unknown_objects = true;
-            let fits = |answers: &ShortCheckBatchResponse| answers.allowed.len() == batch.len();
-            allowed.extend(
-                self.transport.send(question("/check/batch/short", &body)?, None, fits).await?.allowed,
-            );
+            let answers = match self.send_batch(user, batch.to_vec()).await {
+                Err(error) if is_refusal_of_private(&error) => {
+                    self.send_batch(user, batch.iter().cloned().map(without_private).collect()).await
+                }
+                result => result,
+            };
+            allowed.extend(answers?.allowed);
         }
         Ok(allowed)
+    }
+
+    async fn send_batch(&self, user: &str, items: Vec<CheckItem>) -> Result<ShortCheckBatchResponse, Error> {
+        let count = items.len();
+        let mut body = CheckBatchRequest::new(items);
+        body.user = Some(user.to_owned());
+        body.deny_unknown_objects = true;
+        let fits = |answers: &ShortCheckBatchResponse| answers.allowed.len() == count;
+        self.transport.send(question("/check/batch/short", &body)?, None, fits).await
     }
 
     /// Returns the condition that selects the objects of a type on which a user has a permission. With `within`, such

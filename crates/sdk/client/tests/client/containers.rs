@@ -28,7 +28,7 @@ async fn customer_of_a_container_type_reaches_its_unregistered_rows_until_it_is_
     let customer = NewCustomer::new("folder:docs", "alice", "member");
     charter.create_customer("7", customer).await.unwrap();
 
-    assert!(charter.can_in("alice", READ, "doc:1", "team:7").await.unwrap());
+    assert!(charter.can_in("alice", READ, "doc:1", "team:7", false).await.unwrap());
     let row = Check::new(READ, "doc:1");
     let checks = [
         row.in_parent("team:7").private(false),
@@ -36,6 +36,8 @@ async fn customer_of_a_container_type_reaches_its_unregistered_rows_until_it_is_
         row.private(true).in_parent("team:7"),
     ];
     assert_eq!(charter.check_each("alice", &checks).await.unwrap(), [true, false, false]);
+    let unstated = charter.check_each("alice", &[row.in_parent("team:7")]).await;
+    assert_eq!(unstated.unwrap_err().code(), "invalid_argument");
     let filter = charter.filter_by_parents("alice", READ, "doc", None, &["team"]).await.unwrap();
     assert!(filter.selects_in("1", "team:7") && !filter.selects_in("1", "folder:7"));
     let in_teams = Table::new(Column::Integer("id")).parent("team", Column::Integer("team_id"));
@@ -49,7 +51,7 @@ async fn customer_of_a_container_type_reaches_its_unregistered_rows_until_it_is_
     );
 
     charter.remove_customer("7").await.unwrap();
-    assert!(!charter.can_in("alice", READ, "doc:1", "team:7").await.unwrap());
+    assert!(!charter.can_in("alice", READ, "doc:1", "team:7", false).await.unwrap());
 }
 
 #[test]

@@ -192,8 +192,9 @@ async fn guarded_change_and_named_parent_cross_no_customer() {
 
     tracker.0.apply(json!([object("project:20", json!({"parent": "organisation:2"}))])).await;
     tracker.apply_for("ann", json!([object("task:77", json!({"parent": "project:1"}))])).await.ok(200);
-    let check =
-        json!({"user": "ann", "permission": customers::READ, "object": "task:77", "parent": "project:20"});
+    let check = json!({
+        "user": "ann", "permission": customers::READ, "object": "task:77", "parent": "project:20", "private": false,
+    });
     let decision = tracker.0.send("POST", "/check", check).await.ok(200).body;
     assert_eq!((&decision["allowed"], &decision["parent_differs"]), (&json!(false), &json!(true)));
 }

@@ -25,7 +25,8 @@ async fn platform_wide_permission_is_refused_on_an_object() {
         ("/check", on_object.clone()),
         (
             "/check",
-            json!({"user": "ada", "permission": PLATFORM_WIDE, "object": "server:new", "parent": "folder:eu"}),
+            json!({"user": "ada", "permission": PLATFORM_WIDE, "object": "server:new", "parent": "folder:eu",
+                   "private": false}),
         ),
         ("/explain", on_object),
         ("/who-can", json!({"permission": PLATFORM_WIDE, "object": "server:s2"})),
@@ -71,7 +72,10 @@ async fn own_check_beyond_the_share_of_the_decision_log_is_refused() {
     let nina = api.user("nina").await;
     api.grant("user:nina", &[READ], "folder:eu").await;
     for batch in 0..10 {
-        let check = |row| json!({"permission": READ, "object": format!("server:{batch}-{row}"), "parent": "folder:eu"});
+        let check = |row| {
+            let object = format!("server:{batch}-{row}");
+            json!({"permission": READ, "object": object, "parent": "folder:eu", "private": false})
+        };
         let checks: Vec<Value> = (0..1_000).map(check).collect();
         api.by(&nina, "POST", "/check/batch/short", json!({"checks": checks})).await.ok(200);
     }

@@ -4,6 +4,7 @@ mod answers;
 mod issued_tokens;
 mod linked_people;
 mod presence;
+mod private_rows;
 mod search;
 
 use crate::{

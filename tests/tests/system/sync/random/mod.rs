@@ -106,11 +106,10 @@ async fn given(application: &Caller, tables: &Tables, user: u8, checked: u8) -> 
     };
     let mut given = Vec::new();
     if let Some(task) = tables.tasks.get(&checked) {
-        let mut question =
-            json!({"user": user.to_string(), "permission": READ, "object": format!("task:{checked}")});
-        if !task.is_private {
-            question["parent"] = format!("project:{}", task.project).into();
-        }
+        let question = json!({
+            "user": user.to_string(), "permission": READ, "object": format!("task:{checked}"),
+            "parent": format!("project:{}", task.project), "private": task.is_private,
+        });
         given.extend((ask("/api/v1/check", question).await["allowed"] == true).then_some(checked));
     }
     let question =

@@ -13,77 +13,132 @@ use charter_events::{ExternalId, ObjectId, ObjectReference, PermissionKey, Scope
 use charter_policy::{Decision, DecisionReason, ObjectInParent};
 use smallvec::SmallVec;
 
+/// What a check says about its object's row in the caller's database.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct StatedRow<'a> {
+    pub parent: Option<&'a str>,
+    pub private: Option<bool>,
+}
+
 /// An evaluated check.
 pub struct Checked {
     pub subject: QuestionSubject,
-    /// The platform, the object, or the named parent if that parent decided.
+    /// The platform, the object, or the named parent if the stated row decided.
     pub scope: Scope,
     pub decision: Decision,
-    /// The object in its named parent, if that parent decided.
+    /// The object as the check describes it, if that description decided.
     pub in_parent: Option<Box<ObjectInParent>>,
+    /// Whether Charter does not know the object.
+    pub is_unregistered: bool,
     /// Whether Charter has the object in another parent than the named parent.
     pub parent_differs: bool,
 }
 
 impl Checked {
-    /// Describes a check that no named parent has influenced.
+    /// Describes a check that no stated row has influenced.
     pub const fn new(subject: QuestionSubject, scope: Scope, decision: Decision) -> Self {
-        Self { subject, scope, decision, in_parent: None, parent_differs: false }
-    }
-
-    /// Whether Charter does not know the object.
-    pub const fn is_unregistered(&self) -> bool {
-        self.in_parent.is_some() && !self.parent_differs
+        Self { subject, scope, decision, in_parent: None, is_unregistered: false, parent_differs: false }
     }
 }
 
 impl Questions<'_> {
-    /// Like [`Self::evaluate`], for a check that may name a parent.
+    /// Like [`Self::evaluate`], for a check that may describe its row.
     ///
     /// # Errors
-    /// As [`Self::evaluate`] and [`Self::evaluate_in_parent`].
+    /// As [`Self::evaluate`] and [`Self::evaluate_row`].
     #[inline]
     pub fn check(
         &self,
         permission: &PermissionKey,
         object: Option<&str>,
-        parent: Option<&str>,
+        row: StatedRow<'_>,
     ) -> Result<Checked, Problem> {
         // This comes first, so that the refusal is the same for a hidden object.
         self.require_room_to_record()?;
-        let Some(parent) = parent else {
-            let (subject, scope, decision) = self.evaluate(permission, object)?;
-            return Ok(Checked::new(subject, scope, decision));
-        };
-        require_for_objects(self.request, permission, "permission")?;
-        let Some(object) = object else {
-            return Err(Problem::invalid_member(codes::INVALID_VALUE, "parent", "needs an `object`"));
-        };
-        let object = ObjectReference::parse(object).ok_or_else(|| Problem::invalid_reference("object"))?;
-        self.evaluate_in_parent(permission, object, parent)
+        if row.parent.is_some() || row.private == Some(true) {
+            require_for_objects(self.request, permission, "permission")?;
+            let Some(object) = object else {
+                let field = if row.parent.is_some() { "parent" } else { "private" };
+                return Err(Problem::invalid_member(codes::INVALID_VALUE, field, "needs an `object`"));
+            };
+            let object =
+                ObjectReference::parse(object).ok_or_else(|| Problem::invalid_reference("object"))?;
+            if let Some(checked) = self.evaluate_row(permission, object, row)? {
+                return Ok(checked);
+            }
+        }
+        let (subject, scope, decision) = self.evaluate(permission, object)?;
+        Ok(Checked::new(subject, scope, decision))
     }
 
-    /// Evaluates a key of the catalog on an object. A parent can only take access away from a registered object.
+    /// Evaluates a key of the catalog on an object as its row describes it. The row can only take access away from a
+    /// registered object. Returns `None` if the row names no parent and changes nothing: evaluate the object alone then.
     ///
     /// # Errors
-    /// 422 for an unknown type, an invalid id, or a parent that is no container. 404 with the field `parent`, which is
-    /// the same for a hidden object, a hidden parent and a missing parent. Otherwise as [`Self::evaluate`].
-    pub fn evaluate_in_parent(
+    /// 422 for a parent without `private`, an unknown type, an invalid id, or a parent that is no container. 404 with
+    /// the field `parent`, which is the same for a hidden object, a hidden parent and a missing parent. Otherwise as
+    /// [`Self::evaluate`].
+    pub fn evaluate_row(
+        &self,
+        permission: &PermissionKey,
+        object: ObjectReference<'_>,
+        row: StatedRow<'_>,
+    ) -> Result<Option<Checked>, Problem> {
+        match row {
+            StatedRow { parent: Some(parent), private } => {
+                let is_private = private.map_or_else(|| self.unstated_privacy(), Ok)?;
+                self.evaluate_in_parent(permission, object, parent, is_private).map(Some)
+            }
+            StatedRow { parent: None, private: Some(true) } => self.denial_of_private_row(permission, object),
+            StatedRow { parent: None, .. } => Ok(None),
+        }
+    }
+
+    /// A server of release 0.6.0 refuses `private`. So while such a server may be running, a client has to be able to
+    /// leave the member out, whichever server it reaches.
+    #[cold]
+    fn unstated_privacy(&self) -> Result<bool, Problem> {
+        if self.request.app.control.policy().has_old_format() {
+            return Ok(false);
+        }
+        let detail = "is required with `parent`: say whether your table marks the row as private, or send `false` \
+                      if the table has no private rows";
+        Err(Problem::invalid_member(codes::MISSING_MEMBER, "private", detail))
+    }
+
+    fn denial_of_private_row(
+        &self,
+        permission: &PermissionKey,
+        object: ObjectReference<'_>,
+    ) -> Result<Option<Checked>, Problem> {
+        let Some(id) = self.request.resolve_object_of(object.object_type, object.name) else {
+            return Ok(None);
+        };
+        let parent = self.request.policy.ancestors(id).next();
+        match self.denial_by_row(permission, id, object, parent, true) {
+            // The plain evaluation refuses a hidden object in the same words as a missing object.
+            Err(problem) if problem.field() == Some("object") => Ok(None),
+            result => result,
+        }
+    }
+
+    fn evaluate_in_parent(
         &self,
         permission: &PermissionKey,
         object: ObjectReference<'_>,
         parent: &str,
+        is_private: bool,
     ) -> Result<Checked, Problem> {
         let registered = self.request.resolve_object_of(object.object_type, object.name);
         if let Some(id) = registered {
-            match self.evaluate_registered(permission, id, object, parent) {
+            match self.evaluate_registered(permission, id, object, parent, is_private) {
                 Ok(checked) => return Ok(checked),
                 // Continue with a hidden object, so that a faulty parent is refused as it is for a missing object.
                 Err(problem) if problem.field() == Some("object") => {}
                 Err(problem) => return Err(problem),
             }
         }
-        let checked = match self.resolve_unregistered(object, parent)? {
+        let checked = match self.resolve_unregistered(object, parent, is_private)? {
             Some(object) if registered.is_none() => self.evaluate_unregistered(permission, object)?,
             Some(_) | None => None,
         };
@@ -99,6 +154,7 @@ impl Questions<'_> {
         id: ObjectId,
         object: ObjectReference<'_>,
         parent: &str,
+        is_private: bool,
     ) -> Result<Checked, Problem> {
         let request = self.request;
         let scope = Scope::Object(id);
@@ -106,21 +162,25 @@ impl Questions<'_> {
             .and_then(|parent| request.resolve_object_of(parent.object_type, parent.name))
             .filter(|parent| request.policy.type_of_object(*parent).is_some());
         let parent_differs = parent.is_none() || request.policy.ancestors(id).next() != parent;
-        if parent_differs && let Some(checked) = self.denial_by_parent(permission, id, object, parent)? {
-            return Ok(checked);
+        let privacy_differs = is_private && request.policy.object(id).is_some_and(|known| known.inherits);
+        if (parent_differs || privacy_differs)
+            && let Some(checked) = self.denial_by_row(permission, id, object, parent, is_private)?
+        {
+            return Ok(Checked { parent_differs, ..checked });
         }
         let (subject, decision) = self.evaluate_on_object(permission, id, "object")?;
         Ok(Checked { parent_differs, ..Checked::new(subject, scope, decision) })
     }
 
-    /// Returns the check of a registered object, if a parent that is not the object's takes a yes away.
+    /// Returns the check of a registered object, if a row that differs from the object takes a yes away.
     #[cold]
-    fn denial_by_parent(
+    fn denial_by_row(
         &self,
         permission: &PermissionKey,
         id: ObjectId,
         object: ObjectReference<'_>,
         parent: Option<ObjectId>,
+        is_private: bool,
     ) -> Result<Option<Checked>, Problem> {
         let request = self.request;
         let unrecorded = Questions::about(request, self.name).unrecorded();
@@ -132,8 +192,8 @@ impl Questions<'_> {
         let is_container =
             |parent: &ObjectId| request.policy.object(*parent).is_some_and(|it| it.is_container());
         let parent = parent.filter(is_container).unwrap_or(ObjectId::UNKNOWN);
-        let named = ObjectInParent::new(object_type.clone(), external_id, parent);
-        let Some(decision) = subject.policy(request).denial_by_parent(user, permission, id, &named, &stored)
+        let named = ObjectInParent::new(object_type.clone(), external_id, parent, is_private);
+        let Some(decision) = subject.policy(request).denial_by_row(user, permission, id, &named, &stored)
         else {
             return Ok(None);
         };
@@ -149,9 +209,9 @@ impl Questions<'_> {
                 Decision { because: DecisionReason::NotSet, scope: None, subject: None, ..decision };
             (ObjectId::UNKNOWN, Decision { grants: SmallVec::new(), ..not_set })
         };
-        let in_parent = Some(Box::new(ObjectInParent::new(named.object_type, named.external_id, parent)));
+        let shown = ObjectInParent::new(named.object_type, named.external_id, parent, is_private);
         let scope = Scope::Object(if is_seen { parent } else { id });
-        Ok(Some(Checked { subject, scope, decision, in_parent, parent_differs: true }))
+        Ok(Some(Checked { in_parent: Some(Box::new(shown)), ..Checked::new(subject, scope, decision) }))
     }
 
     /// Returns `None` if the parent is missing, or if the object is registered, even out of the caller's reach.
@@ -159,6 +219,7 @@ impl Questions<'_> {
         &self,
         object: ObjectReference<'_>,
         parent: &str,
+        is_private: bool,
     ) -> Result<Option<ObjectInParent>, Problem> {
         let request = self.request;
         let policy = &request.policy;
@@ -179,7 +240,7 @@ impl Questions<'_> {
             .name
             .parse::<ExternalId>()
             .map_err(|error| Problem::invalid_member(codes::INVALID_VALUE, "object", error.to_string()))?;
-        let found = parent.map(|parent| ObjectInParent::new(object_type, external_id, parent));
+        let found = parent.map(|parent| ObjectInParent::new(object_type, external_id, parent, is_private));
         Ok(found.filter(|object| policy.registered_as(object).is_none()))
     }
 
@@ -208,8 +269,8 @@ impl Questions<'_> {
         if let Some(stale) = stale.filter(|_| may_know) {
             return Err(stale.into());
         }
-        Ok(may_know
-            .then(|| Checked { in_parent: Some(Box::new(object)), ..Checked::new(subject, scope, decision) }))
+        let checked = Checked { is_unregistered: true, ..Checked::new(subject, scope, decision) };
+        Ok(may_know.then(|| Checked { in_parent: Some(Box::new(object)), ..checked }))
     }
 
     fn may_not_ask(&self) -> Problem {
@@ -253,7 +314,7 @@ impl Questions<'_> {
         dto::Decision {
             does_not_apply: known.is_some_and(|known| !known.applies_to_type(&object.object_type)),
             ceilings: checked.subject.capping_ceilings(self.request, decision, permission, *scope),
-            unregistered: !parent_differs,
+            unregistered: checked.is_unregistered,
             parent_differs: *parent_differs,
             ..decision_if(self.request, decision, may_see)
         }

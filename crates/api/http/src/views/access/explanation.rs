@@ -88,19 +88,22 @@ pub async fn explanation(
     }
 }
 
-/// Turns an explanation on [`STAND_IN`] into the explanation for the object in its named parent.
-pub fn without_stand_in(mut explained: dto::Explanation, parent_differs: bool) -> dto::Explanation {
+/// Turns an explanation on [`STAND_IN`] into the explanation for the object as its row describes it. The explanation's
+/// decision must already say whether the object is unregistered, and whether its parent differs.
+pub fn without_stand_in(mut explained: dto::Explanation, object: &ObjectInParent) -> dto::Explanation {
     explained.object = None;
     explained.scopes = explained.scopes.into_iter().skip(1).collect();
     if let Some(dto::ScopeRef::Object { object }) = explained.scopes.first() {
         explained.parent = Some(object.clone());
     }
-    explained.decision.unregistered = !parent_differs;
-    explained.decision.parent_differs = parent_differs;
-    explained.summary.push_str(if parent_differs {
-        "; the object is registered in another parent, and the stated parent takes its access away"
-    } else {
-        "; the object is not registered, so it inherits from the stated parent"
+    let dto::Decision { unregistered, parent_differs, .. } = explained.decision;
+    explained.summary.push_str(match (unregistered, object.is_private) {
+        (true, false) => "; the object is not registered, so it inherits from the stated parent",
+        (true, true) => "; the object is not registered, and as a private row it inherits nothing",
+        (false, _) if parent_differs => {
+            "; the object is registered in another parent, and the stated parent takes its access away"
+        }
+        (false, _) => "; the object is registered as inheriting, but as a private row it inherits nothing",
     });
     explained
 }

@@ -3,7 +3,7 @@
 use crate::views::can_see_grant;
 use charter_events::{CorePermission, GrantId, PermissionKey, Scope, Subject, Timestamp, UserId};
 use charter_http_core::request_context::AuthenticatedRequest;
-use charter_policy::ObjectView;
+use charter_policy::{ObjectInParent, ObjectView};
 
 /// Returns the causes that the caller may know, as text for people.
 pub(crate) fn why_not_set(
@@ -30,10 +30,13 @@ fn inheritance_off(
             .can_see(object)
             .then(|| format!("`{}:{}`", request.type_name(object.object_type), request.external_id(object)))
     };
-    let text = format!(
-        "{} does not inherit",
-        name(&object).unwrap_or_else(|| "a folder that you can't see".to_owned())
-    );
+    let text = match object.id {
+        ObjectInParent::STAND_IN => "the row does not inherit".to_owned(),
+        _ => format!(
+            "{} does not inherit",
+            name(&object).unwrap_or_else(|| "a folder that you can't see".to_owned())
+        ),
+    };
     let with_place = || {
         let place = match allowed_above(request, user?, key, scope)? {
             Scope::Object(parent) => format!("on {}", name(&request.policy.object(parent)?)?),
