@@ -30,7 +30,7 @@ type UserItem struct {
 	// Active suspends or restores the user. With nil, their status stays.
 	Active *bool `json:"active,omitempty"`
 	// Objects says with Remove what becomes of the objects that the user owns: "delete", or their heir as "user:bob".
-	// Objects in a customer's home stay there.
+	// Without it, the application keeps the objects. Objects in a customer's home stay there in any case.
 	Objects string `json:"objects,omitempty"`
 	// Erase says with Remove that the user is erased now, and not in 30 days.
 	Erase bool `json:"erase,omitempty"`

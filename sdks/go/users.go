@@ -16,9 +16,9 @@ func (c *Client) RestoreUser(ctx context.Context, user string) error {
 	return c.changeStatus(ctx, user, "reactivate")
 }
 
-// DeleteUser erases a user for good, and deletes the objects that they own.
+// DeleteUser erases a user for good. The application keeps the objects that they own.
 func (c *Client) DeleteUser(ctx context.Context, externalID string) error {
-	return c.erase(ctx, externalID, "delete")
+	return c.erase(ctx, externalID, "")
 }
 
 // DeleteUserWithHeir erases a user for good, and gives the objects that they own to another user.

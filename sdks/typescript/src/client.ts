@@ -344,10 +344,10 @@ export class Charter<Permission extends string = string, Type extends string = s
     await this.#caller.change({ method: "POST", path: `users/${pathSegment("user", user)}/reactivate`, read: readId });
   }
 
-  /** Erases a user for good. Their objects go to the heir or, without one, are deleted. */
+  /** Erases a user for good. Their objects go to the heir or, without one, to the application. */
   async deleteUser(externalId: string, options: { heir?: string } = {}): Promise<void> {
-    // An heir that is `undefined` by mistake must not delete the objects.
-    const objects = "heir" in options ? `user:${nonEmpty("heir", options.heir)}` : "delete";
+    // An heir that is `undefined` by mistake is refused, because the erasure can't be repeated with the right heir.
+    const objects = "heir" in options ? `user:${nonEmpty("heir", options.heir)}` : undefined;
     const user = { external_id: nonEmpty("externalId", externalId), objects, erase: true };
     await this.#caller.apply([{ user, remove: true }]);
   }

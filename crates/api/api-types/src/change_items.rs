@@ -110,7 +110,7 @@ pub struct UserItem {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub active: Option<bool>,
     /// With `remove`, for an integration: what becomes of the objects that the user owns. It is `delete`, or their new
-    /// owner as `user:<name>`. Without it, the user must own nothing.
+    /// owner as `user:<name>`. Without it, the integration keeps the objects.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub objects: Option<String>,
     /// With `remove`, for an integration: whether the user is erased now, and not in 30 days. They can't be restored,

@@ -94,7 +94,7 @@ impl StagedChanges<'_, '_> {
             (&WithheldAccess::Membership { group, user }, _) => {
                 self.send(RemoveMember { group, user }).map(drop)
             }
-            (&WithheldAccess::Ownership { object, .. }, _) => self.keep_for_customer(object),
+            (&WithheldAccess::Ownership { object, .. }, _) => self.keep_for_application(object),
             // An earlier revocation may have ended an escalation, and with it this grant.
             (_, Some(grant)) if self.policy().grant(grant).is_some() => {
                 self.send(RevokeGrant { grant }).map(drop)

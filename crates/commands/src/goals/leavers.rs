@@ -142,7 +142,7 @@ impl StagedChanges<'_, '_> {
             Remnant::Object(object) => {
                 match heir.filter(|heir| self.can_inherit(*heir, Scope::Object(object))) {
                     Some(owner) => self.send_for("heir", TransferObject { object, owner }),
-                    None => self.keep_for_customer(object),
+                    None => self.keep_for_application(object),
                 }
             }
             // Skip a grant that is already gone. An earlier revocation may have ended an escalation, which also revokes
@@ -193,7 +193,7 @@ impl StagedChanges<'_, '_> {
 
     /// Makes the application the owner of an object that no user inherits. No event takes an owner away without naming
     /// another, and the application's service gets no grant, so every other user's access stays as it is.
-    pub(super) fn keep_for_customer(&mut self, object: ObjectId) -> Result<(), Refusal> {
+    pub(super) fn keep_for_application(&mut self, object: ObjectId) -> Result<(), Refusal> {
         require_token_permission(self.ctx, CorePermission::ObjectTransfer.key())?;
         let policy = self.policy();
         let caller = self.ctx.caller;

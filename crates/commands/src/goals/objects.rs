@@ -213,7 +213,7 @@ impl StagedChanges<'_, '_> {
             self.send_for("inherits", SetInheritance { object, inherits: true })?;
         }
         match owner {
-            Some(_) if owner == application => self.keep_for_customer(object)?,
+            Some(_) if owner == application => self.keep_for_application(object)?,
             Some(owner) => self.give_object(object, owner)?,
             None => {}
         }

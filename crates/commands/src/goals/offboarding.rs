@@ -39,7 +39,7 @@ impl StagedChanges<'_, '_> {
         let mut is_out_of_reach = self.policy().eligibilities_naming(user.as_uuid()).next().is_some();
         for possession in possessions {
             match possession {
-                Possession::Object(object) => self.keep_for_customer(object)?,
+                Possession::Object(object) => self.keep_for_application(object)?,
                 // An earlier revocation may have ended an escalation, and with it this grant.
                 Possession::Grant(grant) if self.policy().grant(grant).is_none() => {}
                 Possession::Grant(grant) => is_out_of_reach |= self.send(RevokeGrant { grant }).is_err(),

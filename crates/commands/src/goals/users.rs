@@ -120,8 +120,11 @@ impl StagedChanges<'_, '_> {
                           administrator offboards other users";
             return Err(Refusal::for_field(Code::IntegrationBoundary, "user", detail));
         }
-        if let Some(objects) = removal.objects {
-            self.hand_over_objects(user, objects)?;
+        match removal.objects {
+            Some(objects) => self.hand_over_objects(user, objects)?,
+            // An offboarding takes the objects below, in as many requests as that needs.
+            None if self.is_own_user(user) && !removal.offboard => self.keep_objects_of(user)?,
+            None => {}
         }
         let mut left = Left::Nothing;
         if removal.offboard && !awaits_deletion {
@@ -140,6 +143,14 @@ impl StagedChanges<'_, '_> {
         Ok(ItemResult::gone(true))
     }
 
+    /// Makes the application the owner of a user's objects. To delete them would give a private row the access of its
+    /// parent, and end its shares.
+    fn keep_objects_of(&mut self, user: UserId) -> Result<(), Refusal> {
+        let owned: Vec<ObjectId> = self.policy().owned_objects(user).collect();
+        self.count_following_changes("objects", owned.len())?;
+        owned.into_iter().try_for_each(|object| self.keep_for_application(object))
+    }
+
     /// Objects in a home stay there: without an heir who has access, the application keeps them. A folder that still
     /// holds an object of another user is not deleted, and the whole request is refused.
     fn hand_over_objects(&mut self, user: UserId, objects: OwnedObjects) -> Result<(), Refusal> {
@@ -149,10 +160,10 @@ impl StagedChanges<'_, '_> {
         for object in owned {
             let is_in_home = self.is_in_applications_home(object);
             match objects {
-                OwnedObjects::Delete if is_in_home => self.keep_for_customer(object)?,
+                OwnedObjects::Delete if is_in_home => self.keep_for_application(object)?,
                 OwnedObjects::Delete => self.send_for("objects", DeleteObject { object })?,
                 OwnedObjects::TransferTo(heir) if is_in_home && self.is_known_outsider(heir, object) => {
-                    self.keep_for_customer(object)?;
+                    self.keep_for_application(object)?;
                 }
                 OwnedObjects::TransferTo(owner) => {
                     self.send_for("objects", TransferObject { object, owner })?

@@ -278,8 +278,9 @@ def change_status(user: str, action: Literal["suspend", "reactivate"]) -> Call[N
 
 
 def delete_user(external_id: str, heir: str | None) -> Call[list[ChangeResult]]:
-    objects = "delete" if heir is None else f"user:{heir}"
-    user: UserItem = {"external_id": named_user(external_id), "objects": objects, "erase": True}
+    user: UserItem = {"external_id": named_user(external_id), "erase": True}
+    if heir is not None:
+        user["objects"] = f"user:{heir}"
     return apply([{"user": user, "remove": True}])
 
 

@@ -225,7 +225,7 @@ class AsyncCharter(BaseClient[Permission]):
         await self._send(_calls.change_status(user, "reactivate"))
 
     async def delete_user(self, external_id: str, *, heir: str | None = None) -> None:
-        """Erases a user for good. Their objects go to the heir or, without one, are deleted."""
+        """Erases a user for good. Their objects go to the heir or, without one, to the application."""
         await self._send(_calls.delete_user(external_id, heir))
 
     def grants(self, object: str) -> AsyncIterator[dict[str, Any]]:

@@ -218,7 +218,7 @@ class Charter(BaseClient[Permission]):
         self._send(_calls.change_status(user, "reactivate"))
 
     def delete_user(self, external_id: str, *, heir: str | None = None) -> None:
-        """Erases a user for good. Their objects go to the heir or, without one, are deleted."""
+        """Erases a user for good. Their objects go to the heir or, without one, to the application."""
         self._send(_calls.delete_user(external_id, heir))
 
     def grants(self, object: str) -> Iterator[dict[str, Any]]:

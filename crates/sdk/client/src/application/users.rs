@@ -20,11 +20,12 @@ impl Charter {
         self.change(Request::new(Method::POST, &path(&["users", user, "reactivate"])?)).await
     }
 
-    /// Erases the user with this external id for good. Their objects go to the heir or, without one, are deleted.
+    /// Erases the user with this external id for good. Their objects go to the heir or, without one, to the
+    /// application.
     pub async fn delete_user(&self, external_id: &str, heir: Option<&str>) -> Result<(), Error> {
         require_user(external_id)?;
         let mut user = UserItem::new(parsed("external_id", external_id)?);
-        user.objects = Some(heir.map_or_else(|| "delete".to_owned(), |heir| format!("user:{heir}")));
+        user.objects = heir.map(|heir| format!("user:{heir}"));
         user.erase = true;
         self.apply_one(ChangeItem::removal(user)).await
     }

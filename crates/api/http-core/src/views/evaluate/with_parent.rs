@@ -1,5 +1,5 @@
-//! Checks that name the parent of their object. A caller learns about an unregistered object what they would learn if
-//! the object were registered there without grants.
+//! Checks that describe the row of their object: its parent, and whether it is private. A caller learns about an
+//! unregistered object what they would learn if the object were registered like that without grants.
 
 use super::{QuestionSubject, Questions, as_caller_may_know, question_type, require_for_objects};
 use crate::{
