@@ -77,7 +77,8 @@ func (c *Client) Share(ctx context.Context, object, subject string, access Acces
 	return err
 }
 
-// Unshare revokes the grant with exactly this role or these permissions, if it exists, whatever its end.
+// Unshare takes a role or permissions from the subject's shares, also from a share with further permissions. It fails
+// with ErrConflict if one of the permissions comes from a role.
 func (c *Client) Unshare(ctx context.Context, object, subject string, access Access) error {
 	grant, err := grantOf(object, subject, access)
 	if err != nil {

@@ -80,6 +80,8 @@ pub struct GrantGoal {
     pub expires_at: Option<Timestamp>,
     /// The grants with these times are not replaced.
     pub other_times: OtherTimes,
+    /// Whether a removal concerns only the grants with exactly these terms, as in the repair of a comparison.
+    pub spares_other_shares: bool,
 }
 
 /// The start and the end of a grant.
@@ -117,6 +119,7 @@ impl AccessGoal {
             not_before: None,
             expires_at: self.expires_at,
             other_times: OtherTimes::default(),
+            spares_other_shares: false,
         }
     }
 }
@@ -209,7 +212,7 @@ pub enum OwnedObjects {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct UserRemoval {
     pub deletion: ScheduleDeletion,
-    /// Without this, the user must own nothing.
+    /// Without this, an application keeps the objects of its own user, and any other user must own nothing.
     pub objects: Option<OwnedObjects>,
     /// Whether the user can't be restored, and their names are free at once.
     pub erase: bool,
@@ -238,7 +241,7 @@ pub enum Goal {
     },
     NoObject(ObjectName),
     Grant(GrantGoal),
-    /// No such grant exists, whatever its times.
+    /// No such grant exists, whatever its times. The subject's other shares of the object lose what an allow names.
     NoGrant(GrantGoal),
     Access(AccessGoal),
     Ceiling(CeilingGoal),

@@ -44,11 +44,14 @@ impl GrantDifference {
     }
 }
 
+/// Whether a grant is an allow that neither an ownership nor an escalation gives.
+pub(super) fn is_share(policy: &Policy, grant: &GrantView<'_>) -> bool {
+    grant.effect == Effect::Allow && !grant.is_owner_grant && !policy.is_escalation_grant(grant.id)
+}
+
 /// Whether a grant is an allow that an `access` item replaces.
 pub(super) fn is_other_share(policy: &Policy, grant: &GrantView<'_>, like: &IssueGrant) -> bool {
-    let is_share =
-        grant.effect == Effect::Allow && !grant.is_owner_grant && !policy.is_escalation_grant(grant.id);
-    is_share && !like.has_terms_of(grant, &like.content)
+    is_share(policy, grant) && !like.has_terms_of(grant, &like.content)
 }
 
 impl StagedChanges<'_, '_> {
@@ -161,7 +164,7 @@ impl StagedChanges<'_, '_> {
         scope.is_some_and(|name| self.require_may_know_missing(&name.object_type, "scope").is_ok())
     }
 
-    fn revoke(&mut self, grants: Vec<GrantId>) -> Result<(), Refusal> {
+    pub(super) fn revoke(&mut self, grants: Vec<GrantId>) -> Result<(), Refusal> {
         for grant in grants {
             // Skip a grant that is already gone. Revoking an escalation's grant earlier in this loop also revokes the
             // grants that depend on the escalation.

@@ -26,6 +26,7 @@ mod other_times;
 mod returning_members;
 mod roles;
 mod staged;
+mod unsharing;
 mod users;
 mod withholding;
 
@@ -68,6 +69,7 @@ impl Decide for ApplyChanges {
         for (index, goal) in self.items.iter().enumerate() {
             items.push(reach(&mut staged, goal).map_err(|refusal| refusal.at_item(Some(index)))?);
         }
+        staged.take_from_other_shares(&self.items, &mut items)?;
         let created = match items.as_slice() {
             [only] if only.outcome == ItemOutcome::Created => only.id,
             _ => None,

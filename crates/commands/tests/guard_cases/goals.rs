@@ -40,6 +40,7 @@ pub(crate) fn reader(subject: SubjectName, scope: &str) -> GrantGoal {
         not_before: None,
         expires_at: None,
         other_times: OtherTimes::default(),
+        spares_other_shares: false,
     }
 }
 

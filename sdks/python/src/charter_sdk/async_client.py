@@ -146,7 +146,10 @@ class AsyncCharter(BaseClient[Permission]):
     async def unshare(
         self, object: str, subject: str, *, role: str | None = None, permissions: Sequence[Permission] | None = None
     ) -> None:
-        """Revokes what `share` gave with the same arguments, if it exists."""
+        """Takes a role or permissions from the subject's shares, also from a share with further permissions.
+
+        It raises `Conflict` if one of the permissions comes from a role.
+        """
         await self.apply([{"grant": _calls.grant_item(object, subject, role, permissions), "remove": True}])
 
     async def set_role(self, object: str, subject: str, role: str, *, expires_at: datetime | None = None) -> None:

@@ -73,7 +73,12 @@ fn repair(
     steps: &mut SharedSteps,
     ctx: &mut Context<'_>,
 ) -> Result<ItemResult, Refusal> {
-    let command = ApplyChanges { items: vec![goal.clone()] }.into();
+    let mut goal = goal.clone();
+    if let Goal::NoGrant(removal) = &mut goal {
+        // The statement may have another share with the same permission, on any of its pages.
+        removal.spares_other_shares = true;
+    }
+    let command = ApplyChanges { items: vec![goal] }.into();
     let decide = || {
         let mut whole = ctx.for_next_command();
         whole.is_subcommand = false;

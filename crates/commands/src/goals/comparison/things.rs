@@ -122,6 +122,7 @@ fn goal_of(grant: &GrantView<'_>, scope: ObjectName) -> GrantGoal {
         not_before: None,
         expires_at: None,
         other_times: OtherTimes::default(),
+        spares_other_shares: false,
     }
 }
 

@@ -57,7 +57,11 @@ impl Decide for ApplyGuardedChanges {
                 reach(own, goal)
             };
             let results = self.items.iter().enumerate();
-            results.map(|(index, goal)| reach_inside(goal).map_err(|it| it.at_item(Some(index)))).collect()
+            let results =
+                results.map(|(index, goal)| reach_inside(goal).map_err(|it| it.at_item(Some(index))));
+            let mut results = results.collect::<Result<Vec<_>, _>>()?;
+            own.take_from_other_shares(&self.items, &mut results)?;
+            Ok(results)
         })?;
         let mut events = staged.into_events();
         ctx.guard(Guard::OwnCheckLasts, || {

@@ -161,6 +161,7 @@ impl CommandGenerator {
             not_before: grant.not_before,
             expires_at: grant.expires_at,
             other_times: OtherTimes::default(),
+            spares_other_shares: false,
         }
     }
 }

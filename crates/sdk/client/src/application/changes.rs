@@ -113,7 +113,8 @@ impl Charter {
         self.apply_one(GrantCreate { expires_at, ..access.to_grant(object, subject)? }.into()).await
     }
 
-    /// Revokes the grant with exactly this access, if it exists.
+    /// Takes a role or permissions from the subject's shares of the object, also from a share with further permissions.
+    /// It fails with `invalid_state` if one of the permissions comes from a role.
     pub async fn unshare(&self, object: &str, subject: &str, access: &Access) -> Result<(), Error> {
         self.apply_one(ChangeItem::removal(access.to_grant(object, subject)?)).await
     }

@@ -6,6 +6,7 @@ mod linked_people;
 mod presence;
 mod private_rows;
 mod search;
+mod unsharing;
 
 use crate::{
     as_of::OffsetClock,

@@ -215,6 +215,7 @@ impl<L: Lookup> Items<'_, L> {
             not_before: item.not_before,
             expires_at: item.expires_at,
             other_times: OtherTimes::default(),
+            spares_other_shares: false,
         })
     }
 
