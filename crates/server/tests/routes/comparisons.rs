@@ -330,3 +330,19 @@ async fn repair_that_admits_a_member_keeps_what_the_statement_gives_them() {
     assert_eq!(compare(&docs, json!({"dry_run": true}), &stated).await, [Value::Null; 0]);
     assert!(!can(&docs, "acme1", READ, "doc:old").await);
 }
+
+#[tokio::test]
+async fn dry_run_refuses_an_unknown_role_unless_an_earlier_page_creates_one() {
+    let docs = Docs::new().await;
+    let role = json!({"role": {"slug": "auditor", "permissions": [READ]}});
+    let share = json!({"access": {"subject": "user:bob", "scope": "doc:plan", "role": "auditor"}});
+    let dry_run = json!({"dry_run": true});
+    let shares = std::slice::from_ref(&share);
+    assert_eq!(reasons(&compare(&docs, dry_run.clone(), shares).await), ["not_found"]);
+
+    let mut statement = Statement::begin(&docs, dry_run).await;
+    statement.page(&[role]).await;
+    statement.page(shares).await;
+
+    assert_eq!(reasons(&statement.end().await), ["repaired"; 2]);
+}

@@ -18,6 +18,32 @@ fn with_deny(columns: &str) -> String {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn preview_refuses_an_unknown_role_or_permission_as_the_run_does() {
+    let tracker = loaded(Kind::Sqlite).await;
+    let warnings = |options: &[&str]| {
+        let output = tracker.run(options);
+        assert_eq!(output.status.code(), Some(1), "{options:?}");
+        let errors = String::from_utf8(output.stderr).unwrap();
+        errors.lines().filter(|line| line.starts_with("warning: ")).map(str::to_owned).collect::<Vec<_>>()
+    };
+    for columns in [
+        "'auditor' AS role",
+        "'tracker.task.export' AS permissions",
+        "'tracker.task.export' AS permissions, 'deny' AS effect",
+    ] {
+        tracker.set_file(&format!("{FILE}  - SELECT 'user:1' AS subject, 1 AS container, {columns}\n"));
+
+        let foreseen = warnings(&["--preview"]);
+
+        assert_eq!(foreseen.len(), 1, "{columns}: {foreseen:?}");
+        assert!(warnings(&[]).contains(&foreseen[0]), "{columns}: {foreseen:?}");
+    }
+    let of_the_platform = "'user:1' AS subject, 1 AS container, 'core.user.create' AS permissions";
+    tracker.set_file(&format!("{FILE}  - SELECT {of_the_platform}\n"));
+    assert_eq!(warnings(&["--preview"]).len(), 1);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn deny_holds_although_its_edited_row_is_refused() {
     let tracker = loaded(Kind::Sqlite).await;
     let deny = format!("'user:1' AS subject, '{READ}' AS permissions");

@@ -4,7 +4,7 @@ use crate::{
     api::Statement,
     error::Error,
     item::Item,
-    report::{NAME_REPLACED, Outcome},
+    report::{Fault, NAME_REPLACED, Outcome},
     tables::{INVALID_ROW, InvalidRows},
 };
 use charter_client::types::ComparisonResponse;
@@ -40,6 +40,8 @@ pub(super) struct Found {
     /// The containers that the server has named for moved objects or for users.
     pub(super) found_in: BTreeSet<String>,
     pub(super) invalid: InvalidRows,
+    /// The repairs that the server would refuse, as far as a dry run can tell.
+    pub(super) foreseen_refusals: Vec<Fault>,
     /// Whether the server left out something that only Charter has, because it changed during the comparison.
     pub(super) is_incomplete: bool,
 }
@@ -53,6 +55,9 @@ impl Found {
             for reported in reply.differences {
                 let item =
                     reported.item.and_then(|index| page.get(index)).ok_or(Error::Response("item"))?.clone();
+                let refusal = reported.not_repaired.filter(|refusal| refusal.code != "stale");
+                self.foreseen_refusals
+                    .extend(refusal.map(|refusal| item.fault(&refusal.code, refusal.detail)));
                 self.differing.push(Differing {
                     item,
                     outcome: Outcome::of(reported.outcome)?,

@@ -95,6 +95,7 @@ async fn run_round(
     }
     compared.report.faults = std::mem::take(&mut findings.found.invalid.faults);
     let Some(repairs) = repairs else {
+        compared.report.faults.append(&mut findings.found.foreseen_refusals);
         compared.report.differences = findings.found.differing.into_iter().map(to_difference).collect();
         return Ok(Next::Nothing);
     };

@@ -15,6 +15,7 @@ mod parts;
 mod repair;
 mod surplus;
 mod things;
+mod unknown_names;
 
 pub use items::Finding;
 pub use repair::RepairDifferences;

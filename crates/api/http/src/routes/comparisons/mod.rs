@@ -143,6 +143,7 @@ impl<'a> Step<'a> {
         let mut parts = BTreeSet::new();
         let mut repairs = Vec::new();
         let mut holding = Vec::new();
+        let mut has_new_role = self.statement.has_new_role;
         for (index, (planned, item)) in all_planned.into_iter().zip(items).enumerate() {
             let planned = PlannedGoal { goal: self.statement.goal_for(planned.goal), ..planned };
             require_comparable(&planned.goal).map_err(|problem| in_item(problem, index, item))?;
@@ -167,12 +168,18 @@ impl<'a> Step<'a> {
             } else {
                 sparing.spare_item(&planned.goal, &finding)
             };
+            has_new_role |= matches!(planned.goal, Goal::Role(_)) && finding.outcome == ItemOutcome::Created;
+            let foreseen_refusal = || {
+                let of_role = comparison.unknown_role(&planned.goal).filter(|_| !has_new_role);
+                of_role.or_else(|| comparison.unknown_permission(&planned.goal))
+            };
+            let refusal = reason_to_leave.or_else(|| self.statement.dry_run.then(foreseen_refusal).flatten());
             let difference = MirrorDifference {
                 outcome: to_outcome(finding.outcome),
                 item: Some(index),
                 change: None,
                 changed: finding.changed.iter().map(|member| (*member).to_owned()).collect(),
-                not_repaired: reason_to_leave.map(|refusal| not_repaired(&refusal.into())),
+                not_repaired: refusal.map(|refusal| not_repaired(&named_in(refusal.into(), item))),
                 unfinished: false,
             };
             repairs.push(Repair { difference, planned, is_restated: false });
@@ -184,6 +191,7 @@ impl<'a> Step<'a> {
         repairs.extend(cleared.map(|(index, planned)| Repair::restating(index, planned)));
         let thing_count = keys.len();
         let receipt = receipt::write(keys);
+        self.statement.has_new_role = has_new_role;
         self.statement.add_page(items.len(), thing_count, &receipt)?;
         let cursor = Some(self.statement.to_cursor(self.current)?);
         Ok(ComparisonResponse {

@@ -50,6 +50,9 @@ pub(super) struct Statement {
     withhold: Option<Withhold>,
     pub(super) dry_run: bool,
     pub(super) allow_empty: bool,
+    /// Whether a dry run has found a role to create. A later item may name that role, although Charter lacks it.
+    #[serde(default)]
+    pub(super) has_new_role: bool,
     pub(super) item_count: usize,
     thing_count: usize,
     receipt_bytes: usize,
@@ -107,6 +110,7 @@ impl Statement {
             withhold: sent.withhold.as_ref().map(with_stored_types).transpose()?,
             dry_run: sent.dry_run.unwrap_or_default(),
             allow_empty: sent.allow_empty.unwrap_or_default(),
+            has_new_role: false,
             item_count: 0,
             thing_count: 0,
             receipt_bytes: 0,
