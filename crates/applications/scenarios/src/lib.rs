@@ -11,6 +11,7 @@
 
 mod accounts;
 mod build;
+mod catalog_roles;
 mod ceilings;
 mod error;
 mod event_writer;

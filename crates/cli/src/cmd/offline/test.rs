@@ -15,7 +15,7 @@ use crate::{
 };
 use charter_api_types::CatalogDocument;
 use charter_scenarios::{
-    FILE_BYTES_MAX, Format, Outcome as ScenarioOutcome, Report, parse, run as run_scenario,
+    FILE_BYTES_MAX, Format, Outcome as ScenarioOutcome, Report, Scenario, parse, run as run_scenario,
 };
 use serde_json::{Value, json};
 use std::path::{Path, PathBuf};
@@ -25,7 +25,7 @@ pub(crate) struct Args {
     /// Scenario files: .yaml, .yml, .json, or .jsonl with one scenario on each line
     #[arg(required = true, value_name = "FILE")]
     files: Vec<PathBuf>,
-    /// Catalog file whose permissions every scenario has, besides those that it lists. Can be repeated
+    /// Catalog file whose permissions and roles every scenario has, besides those that it lists. Can be repeated
     #[arg(long, value_name = "FILE")]
     catalog: Vec<PathBuf>,
     /// Also list the scenarios that pass
@@ -102,7 +102,7 @@ fn read_catalogs(files: &[PathBuf]) -> Outcome<Vec<CatalogDocument>> {
     files.iter().map(|file| catalog::parse(file, &read_document(file)?)).collect()
 }
 
-fn read(file: &Path, catalogs: &[CatalogDocument]) -> Result<Vec<charter_scenarios::Scenario>, String> {
+fn read(file: &Path, catalogs: &[CatalogDocument]) -> Result<Vec<Scenario>, String> {
     let name = file.display().to_string();
     let format = Format::of_name(&name)
         .ok_or_else(|| format!("{name}: the name must end in .yaml, .yml, .json or .jsonl"))?;
@@ -115,8 +115,26 @@ fn read(file: &Path, catalogs: &[CatalogDocument]) -> Result<Vec<charter_scenari
         for permission in catalogs.iter().flat_map(|catalog| &catalog.permissions) {
             scenario.add_permission(permission.key.clone(), &permission.object_types);
         }
+        for catalog in catalogs {
+            add_roles(scenario, catalog).map_err(|reason| format!("{name}: {reason}"))?;
+        }
     }
     Ok(scenarios)
+}
+
+/// A scenario with its own version of a role would pass, whatever the application ships.
+fn add_roles(scenario: &mut Scenario, catalog: &CatalogDocument) -> Result<(), String> {
+    let Some(namespace) = &catalog.namespace else { return Ok(()) };
+    for role in &catalog.roles {
+        if let Err(name) = scenario.add_role(namespace, &role.slug, &role.permissions) {
+            return Err(format!(
+                "in the scenario `{}`, the role `{name}` differs from that of the catalog `{namespace}`: remove the \
+                 role from the scenario, or give it another name",
+                scenario.name()
+            ));
+        }
+    }
+    Ok(())
 }
 
 impl Count {
