@@ -110,7 +110,8 @@ pub struct CatalogDocument {
     /// The object types of the namespace.
     #[serde(default)]
     pub object_types: Vec<CatalogObjectType>,
-    /// The roles of the application, at most 1,000. A role that is left out stays as it is.
+    /// The roles of the application, at most 1,000. A role that is left out stays as it is, unless the file is
+    /// applied with `prune`.
     #[serde(
         default,
         skip_serializing_if = "Vec::is_empty",
@@ -207,6 +208,10 @@ pub struct CatalogApplied {
     /// What the file changed or, in a dry run, would change.
     #[serde(default)]
     pub changes: Vec<CatalogChange>,
+    /// The slugs of the application's roles that the file does not list, and that still give access. A file without any
+    /// role has none.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub left_over_roles: Vec<String>,
     /// What stays different from the file, and which deprecated permissions a ceiling or deny names, as text for
     /// people.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
@@ -256,4 +261,6 @@ pub enum CatalogChangeKind {
     Changed,
     /// The permission can no longer be granted.
     Deprecated,
+    /// The role is deleted with its grants, because the file was applied with `prune`.
+    Deleted,
 }

@@ -102,7 +102,7 @@ static ROUTES: &[Route] = routes! {
     write  PUT    "/api/v1/catalog/{namespace}", Key(CorePermission::ModuleInstall),
            [catalog_file::DRY_RUN], catalog_file::put + ForIntegrations;
     write  POST   "/api/v1/catalog", Key(CorePermission::ModuleInstall),
-           [catalog_file::DRY_RUN], catalog_file::post + ForIntegrations;
+           [catalog_file::DRY_RUN, catalog_file::PRUNE], catalog_file::post + ForIntegrations;
     read   POST   "/api/v1/catalog-document", Key(CorePermission::ModuleInstall), [], catalog_file::read;
     read   GET    "/api/v1/catalog/{namespace}", Key(CorePermission::PermissionRead),
            [], catalog_file::get + ForIntegrations;

@@ -2,14 +2,14 @@
 //!
 //! Refusals: those of a catalog, and of creating and changing a role; `integration_boundary` for roles or a revision in
 //! a namespace without an application, and for a role's permission that the application can't grant; `duplicate`;
-//! `limit_exceeded`.
+//! `limit_exceeded`; `empty` for pruning with a file that has no role.
 
 use super::{ApplyCatalog, require_own_namespace};
 use crate::{
-    ChangeRole, Code, Command, CommandEvents, Context, CreateRole, Refusal, StateRevision,
+    ChangeRole, Code, Command, CommandEvents, Context, CreateRole, DeleteRole, Refusal, StateRevision,
     batch::StagedPolicy, command::Decide, item_result::ItemResult,
 };
-use charter_events::{CorePermission, DisplayName, Pattern, PermissionDefinition, RoleScope, Slug};
+use charter_events::{CorePermission, DisplayName, Pattern, PermissionDefinition, RoleId, RoleScope, Slug};
 use charter_policy::{Caller, Integration, Policy, RequiredDuration, RoleView};
 use std::collections::BTreeSet;
 
@@ -20,8 +20,9 @@ const ROLES_MAX: usize = 1_000;
 pub struct ApplyCatalogFile {
     pub catalog: ApplyCatalog,
     pub revision: Option<u32>,
-    /// Other roles of the application stay, because deleting a role would end its grants.
     pub roles: Vec<RoleInFile>,
+    /// Whether the application's other roles are deleted, which ends their grants.
+    pub prunes_roles: bool,
 }
 
 /// A role of an application, with all its permissions.
@@ -35,6 +36,10 @@ pub struct RoleInFile {
 
 impl Decide for ApplyCatalogFile {
     fn decide(&self, policy: &Policy, ctx: &mut Context<'_>) -> Result<CommandEvents, Refusal> {
+        if self.prunes_roles && self.roles.is_empty() {
+            let detail = "the file has no role, so pruning would delete every role of the application";
+            return Err(Refusal::for_field(Code::Empty, "roles", detail));
+        }
         let namespace = &self.catalog.namespace;
         let permanently = RequiredDuration::Until(None);
         let mut staged = StagedPolicy::new(policy);
@@ -122,7 +127,24 @@ impl ApplyCatalogFile {
             }
             role.apply(application, staged, ctx).map_err(|refusal| role.name_in(refusal, index))?;
         }
+        if self.prunes_roles {
+            for role in self.left_over_roles(staged.policy()) {
+                decide_as_application(application, &DeleteRole { role }.into(), staged, ctx)?;
+            }
+        }
         Ok(())
+    }
+
+    /// Returns the application's roles that the file does not list. A file without any role has none, because its
+    /// application states its roles by other requests.
+    pub fn left_over_roles(&self, policy: &Policy) -> Vec<RoleId> {
+        let application = policy.integration(self.catalog.namespace.as_str());
+        let Some(application) = application.filter(|_| !self.roles.is_empty()) else { return Vec::new() };
+        let listed: BTreeSet<String> =
+            self.roles.iter().map(|role| application.stored_slug(role.slug.as_str())).collect();
+        let is_left_over =
+            |id: &RoleId| policy.role(*id).is_some_and(|role| !listed.contains(role.slug.as_str()));
+        policy.roles_of_integration(application.service).filter(is_left_over).collect()
     }
 }
 

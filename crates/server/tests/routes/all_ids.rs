@@ -259,6 +259,7 @@ const OTHER_PARAMETERS: &[&str] = &[
     "recent",
     "revision",
     "dry_run",
+    "prune",
     // The routes of gateways are compared with it, and nothing is looked up.
     "request",
     // An identity provider sends these.

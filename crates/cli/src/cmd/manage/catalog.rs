@@ -18,13 +18,7 @@ use std::path::{Path, PathBuf};
 #[derive(Debug, clap::Subcommand)]
 pub(crate) enum Verb {
     /// Register the permissions, object types and roles in a file. Permissions missing in the file become deprecated
-    Apply {
-        /// YAML or JSON file with the `namespace`; `-` reads stdin
-        file: PathBuf,
-        /// Only list what would change. Unlike `--preview`, this works with the application's own token
-        #[arg(long)]
-        dry_run: bool,
-    },
+    Apply(ApplyArgs),
     /// Print the catalog file of a namespace, with an application's roles and revision
     Export {
         /// The namespace
@@ -49,6 +43,21 @@ pub(crate) enum Verb {
 }
 
 #[derive(Debug, clap::Args)]
+pub(crate) struct ApplyArgs {
+    /// YAML or JSON file with the `namespace`; `-` reads stdin
+    file: PathBuf,
+    /// Only list what would change. Unlike `--preview`, this works with the application's own token
+    #[arg(long)]
+    dry_run: bool,
+    /// Like `--dry-run`, but exit with 6 if the server differs from the file, has a higher revision, or has other roles
+    #[arg(long, conflicts_with = "dry_run")]
+    check: bool,
+    /// Also delete the application's roles that the file does not list, with their grants
+    #[arg(long)]
+    prune: bool,
+}
+
+#[derive(Debug, clap::Args)]
 pub(crate) struct TypesArgs {
     /// The language to print
     language: Language,
@@ -65,7 +74,7 @@ pub(crate) struct TypesArgs {
 
 pub(crate) async fn run(app: &App, verb: Verb) -> Outcome {
     match verb {
-        Verb::Apply { file, dry_run } => apply_file(app, &file, dry_run).await,
+        Verb::Apply(args) => apply_file(app, &args).await,
         Verb::Export { namespace } => export(app, &namespace).await,
         Verb::Types(args) => print_types(app, args).await,
         Verb::Rm { namespace, object_type: Some(name), confirm } => {
@@ -120,14 +129,17 @@ async fn names_at_server(client: &Client, namespace: &Namespace) -> Outcome<Name
     Ok(Names::new(&keys, &own_types.map(|it| it.name).collect::<Vec<_>>()))
 }
 
-async fn apply_file(app: &App, file: &Path, is_dry_run: bool) -> Outcome {
-    let document = parse(file, &read_document(file)?)?;
+async fn apply_file(app: &App, args: &ApplyArgs) -> Outcome {
+    let document = parse(&args.file, &read_document(&args.file)?)?;
+    let is_dry_run = args.dry_run || args.check;
     let client = app.client()?;
     let sent = CatalogFile { file: serde_json::to_string(&document).context("encode the catalog")? };
     let answer = if is_dry_run {
-        client.post_query("/catalog", &[("dry_run", "true".to_owned())], &sent).await?
+        let mut query = vec![("dry_run", "true".to_owned())];
+        query.extend(args.prune.then(|| ("prune", "true".to_owned())));
+        client.post_query("/catalog", &query, &sent).await?
     } else {
-        client.post("/catalog", &sent).await?
+        client.post(if args.prune { "/catalog?prune=true" } else { "/catalog" }, &sent).await?
     };
     let applied: CatalogApplied = answer.parse()?;
     for warning in &applied.warnings {
@@ -136,7 +148,8 @@ async fn apply_file(app: &App, file: &Path, is_dry_run: bool) -> Outcome {
     app.out.value(&answer.body, || {
         if is_dry_run { planned(&applied) } else { registered(&document, &applied) }
     })?;
-    Ok(Exit::Done)
+    let differs = applied.outdated || !applied.changes.is_empty() || !applied.left_over_roles.is_empty();
+    Ok(if args.check && differs { Exit::Changes } else { Exit::Done })
 }
 
 fn registered(document: &CatalogDocument, applied: &CatalogApplied) -> String {
@@ -158,6 +171,7 @@ fn registered(document: &CatalogDocument, applied: &CatalogApplied) -> String {
     let lines = applied.changes.iter().map(|change| match change.change {
         CatalogChangeKind::Created => described("Created", change),
         CatalogChangeKind::Deprecated => described("Deprecated", change),
+        CatalogChangeKind::Deleted => described("Deleted", change),
         _ => described("Changed", change),
     });
     [text].into_iter().chain(lines).collect::<Vec<_>>().join("\n")
@@ -170,6 +184,7 @@ fn planned(applied: &CatalogApplied) -> String {
     let lines = applied.changes.iter().map(|change| match change.change {
         CatalogChangeKind::Created => described("Would create", change),
         CatalogChangeKind::Deprecated => described("Would deprecate", change),
+        CatalogChangeKind::Deleted => described("Would delete", change),
         _ => described("Would change", change),
     });
     lines.collect::<Vec<_>>().join("\n")

@@ -17,6 +17,7 @@ pub(crate) fn file_command(
         catalog: ApplyCatalog { namespace, permissions, object_types, container_types },
         revision: document.revision,
         roles: document.roles.into_iter().map(role).collect(),
+        prunes_roles: false,
     })
 }
 

@@ -75,7 +75,7 @@ fn roles(policy: &Policy, application: &Integration) -> Vec<dto::CatalogRole> {
     roles
 }
 
-fn role(application: &Integration, view: &RoleView<'_>) -> dto::CatalogRole {
+pub(super) fn role(application: &Integration, view: &RoleView<'_>) -> dto::CatalogRole {
     let stored = view.slug.as_str();
     let short =
         stored.split_once('.').map(|(_, rest)| rest).filter(|rest| application.stored_slug(rest) == stored);

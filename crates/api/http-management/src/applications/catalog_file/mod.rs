@@ -23,6 +23,10 @@ use charter_http_core::{
 use std::sync::{Arc, OnceLock};
 
 pub(crate) const DRY_RUN: Parameter = Parameter::flag("dry_run", "Whether to only report what would change");
+pub(crate) const PRUNE: Parameter = Parameter::flag(
+    "prune",
+    "Whether to delete the application's roles that the file does not list, with their grants",
+);
 
 /// Registers the permissions and object types of a namespace, and an application's roles and revision.
 ///
@@ -63,7 +67,8 @@ pub(crate) async fn post(
     request.require_for_directory(CorePermission::ModuleInstall)?;
     let Body { value: sent, hash } = body;
     let (namespace, document) = read_sent(sent).await?;
-    let file = file_command(namespace, document)?;
+    let prunes_roles = request.params.is_true(PRUNE)?;
+    let file = ApplyCatalogFile { prunes_roles, ..file_command(namespace, document)? };
     submit(&request, file.clone().into(), &file, hash).await
 }
 

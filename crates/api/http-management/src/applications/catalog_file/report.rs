@@ -19,15 +19,17 @@ pub(super) fn applied(
     let earlier = export::document(before, &namespace);
     let present = export::document(after, &namespace);
     let outdated = file.is_outdated(before);
+    let left_over_roles = left_over_roles(file, after);
     let warnings = if outdated {
         let revision = present.revision.unwrap_or_default();
         vec![format!("the file changes nothing, because the application is already at revision {revision}")]
     } else {
-        let kept = kept_permissions(file, &present).into_iter().chain(kept_roles(file, &present));
+        let kept = kept_permissions(file, &present).into_iter().chain(kept_roles(&left_over_roles));
         kept.chain(deprecation_warnings(request, &namespace, before, after)).collect()
     };
     let changes = changes(&earlier, &present);
-    dto::CatalogApplied { namespace, policy_version, revision: present.revision, outdated, changes, warnings }
+    let revision = present.revision;
+    dto::CatalogApplied { namespace, policy_version, revision, outdated, changes, left_over_roles, warnings }
 }
 
 fn changes(before: &dto::CatalogDocument, after: &dto::CatalogDocument) -> Vec<CatalogChange> {
@@ -66,9 +68,12 @@ fn compare<T: PartialEq>(
             Some(_) => {}
         }
     }
-    if part == CatalogPart::Permission {
-        changes.extend(earlier.into_keys().map(|key| change(part, key, CatalogChangeKind::Deprecated)));
-    }
+    let end = if part == CatalogPart::Permission {
+        CatalogChangeKind::Deprecated
+    } else {
+        CatalogChangeKind::Deleted
+    };
+    changes.extend(earlier.into_keys().map(|name| change(part, name, end)));
     changes
 }
 
@@ -94,15 +99,20 @@ fn kept_permissions(file: &ApplyCatalogFile, present: &dto::CatalogDocument) -> 
     })
 }
 
-/// A file without any role gets no warning, because its application states its roles by other requests.
-fn kept_roles(file: &ApplyCatalogFile, present: &dto::CatalogDocument) -> Option<String> {
-    let listed: BTreeSet<&str> = file.roles.iter().map(|it| it.slug.as_str()).collect();
-    let namespace = &file.catalog.namespace;
-    let is_listed =
-        |slug: &str| listed.contains(slug) || listed.contains(format!("{namespace}.{slug}").as_str());
-    let kept: Vec<&str> =
-        present.roles.iter().map(|it| it.slug.as_str()).filter(|slug| !is_listed(slug)).collect();
-    (!listed.is_empty() && !kept.is_empty()).then(|| {
-        format!("these roles are not in the file, and stay until you delete them: {}", kept.join(", "))
+fn left_over_roles(file: &ApplyCatalogFile, policy: &Policy) -> Vec<String> {
+    let Some(application) = policy.integration(file.catalog.namespace.as_str()) else { return Vec::new() };
+    let roles = file.left_over_roles(policy).into_iter().filter_map(|id| policy.role(id));
+    let mut slugs: Vec<String> =
+        roles.map(|role| export::role(application, &role).slug.to_string()).collect();
+    slugs.sort();
+    slugs
+}
+
+fn kept_roles(left_over: &[String]) -> Option<String> {
+    (!left_over.is_empty()).then(|| {
+        format!(
+            "these roles are not in the file, and give access until you prune them: {}",
+            left_over.join(", ")
+        )
     })
 }

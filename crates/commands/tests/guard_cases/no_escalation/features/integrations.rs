@@ -15,11 +15,16 @@ impl CommandGenerator {
     /// Often adds a revision and a role to a catalog. The role is new, or is the role that the integration has granted.
     pub(crate) fn file_with(&mut self, catalog: ApplyCatalog) -> ApplyCatalogFile {
         if self.rng.percent(40) {
-            return ApplyCatalogFile { catalog, revision: None, roles: Vec::new() };
+            return ApplyCatalogFile { catalog, revision: None, roles: Vec::new(), prunes_roles: false };
         }
         let slug = if self.rng.percent(50) { "sharer" } else { "filed" };
         let role = RoleInFile { slug: parsed(slug), name: None, permissions: self.items() };
-        ApplyCatalogFile { catalog, revision: Some(self.rng.below(5) as u32), roles: vec![role] }
+        ApplyCatalogFile {
+            catalog,
+            revision: Some(self.rng.below(5) as u32),
+            roles: vec![role],
+            prunes_roles: self.rng.percent(20),
+        }
     }
 
     pub(super) fn integration_command(&mut self, name: &str) -> Option<Command> {
