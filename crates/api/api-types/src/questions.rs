@@ -232,6 +232,10 @@ pub struct Explanation {
     /// If no grant decides: why those that come close don't apply, as clauses for people.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub causes: Vec<String>,
+    /// What the caller should know beside a yes, as text for people: that the permission's application does not serve
+    /// the user, and so gets a no.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub warnings: Vec<String>,
     /// Whether the token of this request allows the permission. Present if callers ask about themselves with a token
     /// that is limited to some permissions.
     #[serde(default, skip_serializing_if = "Option::is_none")]

@@ -260,6 +260,11 @@ fn containers_work_wherever_folders_do() {
 }
 
 #[test]
+fn ci_tests_the_catalog_that_an_application_ships() {
+    in_company("shipping.md");
+}
+
+#[test]
 fn help_desk_keeps_nothing_of_an_account() {
     in_company("help_desk.md");
 }

@@ -16,6 +16,8 @@ pub(crate) struct Effects {
     summary: Vec<String>,
     /// It changes with every request, so it is no part of what has to be the same when a plan is applied.
     refused_requests: Option<String>,
+    /// The warnings about users who gain a permission that its application would not honour.
+    unserved: Vec<String>,
     access: Vec<AccessChange>,
     lockouts: Vec<Lockout>,
     /// Whether the server listed all changes that the caller may see.
@@ -24,12 +26,20 @@ pub(crate) struct Effects {
     loses_sight: bool,
 }
 
+#[derive(serde::Deserialize)]
+struct Preview {
+    #[serde(flatten)]
+    effects: PreviewResponse,
+    #[serde(default)]
+    unserved_summary: Vec<String>,
+}
+
 async fn preview(
     api: &Api,
     path: &str,
     body: &Value,
     own_permission: Option<&str>,
-) -> Result<PreviewResponse, Error> {
+) -> Result<Preview, Error> {
     let own_key = own_permission.map(str::parse::<PermissionKey>).transpose();
     let request = PreviewRequest {
         map: false,
@@ -60,7 +70,7 @@ pub(crate) async fn of(api: &Api, path: &str, body: &Value) -> Result<Effects, E
 
 async fn without_lockouts(api: &Api, path: &str, body: &Value) -> Result<Effects, Error> {
     let caller: CurrentUser = api.get("/user/me", &[]).await?;
-    let mut found = preview(api, path, body, None).await?;
+    let Preview { effects: mut found, unserved_summary } = preview(api, path, body, None).await?;
     let refused = found.summary.refused_requests.take();
     let mut rows: BTreeMap<_, (Vec<_>, Vec<_>)> = BTreeMap::new();
     let mut loses_sight = false;
@@ -77,6 +87,7 @@ async fn without_lockouts(api: &Api, path: &str, body: &Value) -> Result<Effects
     Ok(Effects {
         summary,
         refused_requests: refused.map(|refused| api.narrator().describe_refused_requests(&refused)),
+        unserved: unserved_summary,
         access: access.collect(),
         lockouts: Vec::new(),
         is_complete: found.complete,
@@ -128,14 +139,16 @@ pub(crate) async fn add_to(
     let causes = causes.into_iter().flatten();
     plan.warnings.extend(causes.map(|cause| warning(format!("the list of who gains and loses {cause}"))));
     let other = |message| Warning { kind: WarningKind::Other, path: String::new(), message };
-    plan.warnings.extend(found.refused_requests.filter(|_| !is_for_drift).map(other));
+    plan.warnings.extend(
+        found.refused_requests.into_iter().chain(found.unserved).filter(|_| !is_for_drift).map(other),
+    );
     Ok(Plan { summary: found.summary, access: found.access, lockouts: found.lockouts, ..plan })
 }
 
 /// Returns where the caller would lose the permission to change grants. It has its own preview, so that a long list of
 /// other changes can't hide it.
 pub(crate) async fn lockouts(api: &Api, path: &str, body: &Value) -> Result<Vec<Lockout>, Error> {
-    let found = preview(api, path, body, Some(MANAGE_GRANTS)).await?;
+    let found = preview(api, path, body, Some(MANAGE_GRANTS)).await?.effects;
     let lost = found.changes.iter().filter(|change| change.change == Change::Lost);
     let lockouts: Vec<_> =
         lost.map(|change| Lockout { user: name_of(&change.user), path: path_of(&change.scope) }).collect();

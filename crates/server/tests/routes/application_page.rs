@@ -122,6 +122,15 @@ async fn share_with_a_person_whom_the_application_does_not_serve_warns_and_names
     }
     assert_eq!(previewed["unserved"][0]["application"], "docs");
     assert_eq!(previewed["unserved"][0]["cure"]["slug"], "@people");
+    assert_eq!(previewed["unserved_summary"], json!([warning]));
+
+    let check = json!({"user": "sam", "permission": READ, "object": "doc:plan"});
+    assert_eq!(
+        docs.api.admin("POST", "/explain", check.clone()).await.ok(200).body["warnings"],
+        json!([warning])
+    );
+    docs.act_for_members_of("@people").await;
+    assert_eq!(docs.api.admin("POST", "/explain", check).await.ok(200).body["warnings"], Value::Null);
 }
 
 #[tokio::test]

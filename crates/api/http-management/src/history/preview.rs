@@ -52,6 +52,10 @@ pub(crate) struct PreviewWithUnserved {
     #[serde(skip_serializing_if = "Vec::is_empty")]
     #[schema(required = false)]
     unserved: Vec<UnservedSubject>,
+    /// The same for all new grants, in at most six sentences. Absent if every subject is served.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    #[schema(required = false)]
+    unserved_summary: Vec<String>,
 }
 
 /// Returns what a command would do, without doing it.
@@ -224,8 +228,8 @@ async fn to_preview_response(
         let filter = if others_hidden { own_filter } else { options.filter };
         add_rows(&mut answer, &sides, later_starts, filter, options.rows_max).await?;
     }
-    let unserved = warnings::unserved_in_preview(&sides.after, &all).await;
-    Ok(ApiResponse::ok(version, PreviewWithUnserved { preview: answer, unserved }))
+    let (unserved, unserved_summary) = warnings::unserved_in_preview(&sides.after, &all).await;
+    Ok(ApiResponse::ok(version, PreviewWithUnserved { preview: answer, unserved, unserved_summary }))
 }
 
 /// A summary that is not complete may have missed a deny, so the new grants are then examined by themselves.

@@ -7,7 +7,7 @@ use crate::views::{
         decision_json::decision_json,
         eligible_access,
         explanation::{Evaluated, STAND_IN, explanation, without_stand_in},
-        question_details, who_can_details,
+        question_details, unserved, who_can_details,
     },
 };
 use charter_api_types as dto;
@@ -18,6 +18,7 @@ use charter_http_core::{
     request_context::{AuthenticatedRequest, RequiredPermission},
     response::{ApiResponse, ApiResult, JsonText},
 };
+use charter_policy::DecisionReason;
 
 /// Checks whether a user has a permission on a scope.
 ///
@@ -75,8 +76,13 @@ pub(crate) async fn explain(
         let details = question_details::of_explanation(&request, subject, permission, scope, &decision);
         explanation.details = Some(details.await);
     }
-    if in_parent.is_some() {
-        explanation = without_stand_in(explanation, parent_differs);
+    if let Some(user) =
+        subject.user.filter(|_| decision.allowed() && decision.because == DecisionReason::Grant)
+    {
+        explanation.warnings.extend(unserved::for_allowed_user(&request, user, permission).await);
+    }
+    if let Some(object) = &in_parent {
+        explanation = without_stand_in(explanation, object);
     }
     Ok(ApiResponse::ok(request.policy.version(), explanation))
 }

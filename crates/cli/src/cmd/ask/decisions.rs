@@ -187,6 +187,9 @@ pub(super) async fn explain(app: &App, args: Check) -> Outcome {
     });
     let answer = args.send(app, "/explain").await?;
     let explanation: Explanation = answer.parse()?;
+    for warning in &explanation.warnings {
+        app.out.warn(&format!("warning: {warning}"));
+    }
     let decision = explanation.decision;
     let summary = if decision.does_not_apply { DOES_NOT_APPLY } else { &explanation.summary };
     app.out.value(&answer.body, || format!("{}, {summary}", yes_or_no(app, &decision)))?;

@@ -79,6 +79,7 @@ pub async fn explanation(
         parent: None,
         summary,
         causes,
+        warnings: Vec::new(),
         token_allows: None,
         decision_without_token,
         decision_without_ceilings,

@@ -4,10 +4,12 @@
 use crate::views::{UserNames, as_user, subject_ref};
 use charter_api_types as dto;
 use charter_events::{
-    CorePermission, Effect, GrantId, GroupId, Scope, Subject, UserId, UserKind, suggested_command,
+    CorePermission, Effect, GrantId, GroupId, PermissionKey, Scope, Subject, UserId, UserKind,
+    suggested_command,
 };
 use charter_http_core::{budget::run_part, request_context::AuthenticatedRequest};
 use charter_policy::{ContentView, GrantView, Integration, Policy};
+use std::collections::HashSet;
 
 /// How many members of a group are examined. A larger group counts as not served, unless all people are served.
 const MEMBERS_CHECKED_MAX: usize = 1_000;
@@ -37,11 +39,12 @@ pub async fn among(request: &AuthenticatedRequest, ids: &[GrantId]) -> Vec<Unser
     }
     let policy = &request.policy;
     let mut found: Vec<(&Integration, Subject)> = Vec::new();
+    let mut examined = HashSet::new();
     for grant in ids.iter().filter_map(|id| policy.grant(*id)) {
         let Some(application) = application_of(policy, &grant) else { continue };
-        let is_new =
-            !found.iter().any(|(other, subject)| other.name == application.name && *subject == grant.subject);
-        if is_new && !serves(request, application, grant.subject) {
+        if examined.insert((application.service, grant.subject))
+            && !serves(request, application, grant.subject)
+        {
             found.push((application, grant.subject));
         }
     }
@@ -53,7 +56,21 @@ pub async fn among(request: &AuthenticatedRequest, ids: &[GrantId]) -> Vec<Unser
     found.into_iter().map(|(application, subject)| describe(request, application, subject, &names)).collect()
 }
 
-/// Returns the warnings for the response to a command that has made many changes.
+/// Returns the warning for an explanation in which a grant gives a user a permission.
+pub(crate) async fn for_allowed_user(
+    request: &AuthenticatedRequest,
+    user: UserId,
+    permission: &PermissionKey,
+) -> Option<String> {
+    let application = request.policy.integration(permission.namespace())?;
+    let subject = Subject::User(user);
+    if request.integration().is_some() || serves(request, application, subject) {
+        return None;
+    }
+    Some(describe(request, application, subject, &UserNames::of(request, [user]).await).warning)
+}
+
+/// Returns the warnings for a command that makes many changes.
 pub(crate) async fn warnings(after: &AuthenticatedRequest, issued: &[GrantId]) -> Vec<String> {
     if after.integration().is_some() || !after.policy.has_integrations() {
         return Vec::new();

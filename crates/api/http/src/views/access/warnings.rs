@@ -105,14 +105,19 @@ pub async fn for_preview(after: &AuthenticatedRequest, events: &[Event]) -> Vec<
     warnings
 }
 
-/// Returns the subjects that [`for_preview`] warns about, because an application does not serve them.
-pub async fn unserved_in_preview(after: &AuthenticatedRequest, events: &[Event]) -> Vec<UnservedSubject> {
+/// Returns the subjects that [`for_preview`] warns about, because an application does not serve them, and the
+/// warnings about such subjects among all new grants.
+pub async fn unserved_in_preview(
+    after: &AuthenticatedRequest,
+    events: &[Event],
+) -> (Vec<UnservedSubject>, Vec<String>) {
     let issued = events.iter().filter_map(|event| match event {
         Event::GrantIssued(e) => after.policy.grant(e.grant).filter(|it| !it.is_owner_grant),
         _ => None,
     });
-    let checked: Vec<GrantId> = issued.take(PREVIEWED_GRANTS_MAX).map(|grant| grant.id).collect();
-    unserved::among(after, &checked).await
+    let issued: Vec<GrantId> = issued.map(|grant| grant.id).collect();
+    let checked = issued.get(..PREVIEWED_GRANTS_MAX).unwrap_or(&issued);
+    (unserved::among(after, checked).await, unserved::warnings(after, &issued).await)
 }
 
 fn wildcard_beats_denies(policy: &Policy, grant: &GrantView<'_>) -> Option<String> {
