@@ -8,23 +8,20 @@ from contextlib import suppress
 from django.conf import settings
 from django.contrib.auth.models import User
 from django.db import connection, transaction
-from django.test import TransactionTestCase, modify_settings, override_settings
+from django.test import TestCase, TransactionTestCase, override_settings
 
 from charter_sdk.testing import DevServer, dev_server, find_program
+from charter_sdk.uncommitted import synced_rows
 
 from . import access
 from .models import Issue, Membership, Project, Role, Team
 
 SYNC_SECONDS_MAX = 60
-WAIT_FOR_SYNC = "charter_sdk.django.WaitForSync"
 
 
-# A test without `--follow` would wait in vain.
-@modify_settings(MIDDLEWARE={"remove": WAIT_FOR_SYNC})
-class TrackerTest(TransactionTestCase):
-    """`TestCase` would never commit, so `charter application sync` would see no row."""
+class Tracker(TransactionTestCase):
+    """What all tests share."""
 
-    reset_sequences = True
     server: DevServer
 
     @classmethod
@@ -35,7 +32,6 @@ class TrackerTest(TransactionTestCase):
         cls.addClassCleanup(access.charter.cache_clear)
 
     def setUp(self) -> None:
-        self.server.reset()
         self.acme = Team.objects.create(name="Acme")
         self.zenith = Team.objects.create(name="Zenith")
         self.add_member(self.acme, "ann", Role.ADMIN)
@@ -44,11 +40,67 @@ class TrackerTest(TransactionTestCase):
         self.add_member(self.zenith, "zoe", Role.ADMIN)
         self.website = Project.objects.create(team=self.acme, name="Website")
         self.typo = Issue.objects.create(project=self.website, title="Typo")
-        self.sync()
 
     def add_member(self, team: Team, username: str, role: Role) -> None:
         user, _ = User.objects.get_or_create(username=username)
         Membership.objects.create(team=team, user=user, role=role)
+
+    def post(self, username: str, path: str, /, **fields: str) -> int:
+        self.client.force_login(User.objects.get(username=username))
+        return self.client.post(path, fields).status_code
+
+    def titles(self, username: str) -> list[str]:
+        """Returns the user's list of issues."""
+        self.client.force_login(User.objects.get(username=username))
+        return [issue["title"] for issue in self.client.get("/issues").json()["issues"]]
+
+    def assert_reads(self, username: str, titles: list[str]) -> None:
+        self.assertEqual(self.titles(username), titles)
+        for issue in Issue.objects.all():
+            status = self.client.get(f"/issues/{issue.pk}").status_code
+            self.assertEqual(status, 200 if issue.title in titles else 404, f"{username} opens {issue.title}")
+
+
+class AccessTest(Tracker, TestCase):
+    """A `TestCase` never commits, so its rows reach Charter through the test's own connection."""
+
+    def setUp(self) -> None:
+        self.enterContext(synced_rows(self.server, settings.FOLDER / "sync.yaml", connection))
+        super().setUp()
+
+    def test_roles_count_only_in_their_team(self) -> None:
+        for username in ["gus", "zoe"]:
+            self.assertEqual(self.post(username, f"/projects/{self.website.pk}/issues", title="Spam"), 404)
+        self.assertEqual(self.post("bob", f"/projects/{self.website.pk}/issues", title="Logo"), 201)
+        self.assert_reads("ann", ["Logo", "Typo"])
+        self.assert_reads("gus", [])
+        self.assert_reads("zoe", [])
+
+    def test_private_issue_is_hidden(self) -> None:
+        self.post("bob", f"/projects/{self.website.pk}/issues", title="Leak", private="on")
+        self.assert_reads("ann", ["Typo"])
+        self.assert_reads("bob", ["Leak", "Typo"])
+
+    def test_share_stays_in_the_team_and_ends_with_the_membership(self) -> None:
+        self.assertEqual(self.post("bob", f"/issues/{self.typo.pk}/share", username="zoe"), 404)
+        self.assertEqual(self.post("bob", f"/issues/{self.typo.pk}/share", username="gus"), 204)
+        self.assert_reads("gus", ["Typo"])
+
+        self.assertEqual(self.post("bob", f"/teams/{self.acme.pk}/members/gus/remove"), 404)
+        self.assertEqual(self.post("ann", f"/teams/{self.acme.pk}/members/gus/remove"), 204)
+        self.add_member(self.acme, "gus", Role.GUEST)
+        self.assert_reads("gus", [])
+
+
+class SyncTest(Tracker):
+    """These tests commit, and run the command as production does."""
+
+    reset_sequences = True
+
+    def setUp(self) -> None:
+        self.server.reset()
+        super().setUp()
+        self.sync()
 
     def start_sync(self, *flags: str) -> subprocess.Popen[str]:
         variables = {
@@ -66,53 +118,15 @@ class TrackerTest(TransactionTestCase):
         output, _ = command.communicate(timeout=SYNC_SECONDS_MAX)
         self.assertEqual(command.returncode, 0, output)
 
-    def post(self, username: str, path: str, /, **fields: str) -> int:
-        self.client.force_login(User.objects.get(username=username))
-        return self.client.post(path, fields).status_code
-
-    def titles(self, username: str) -> list[str]:
-        """Returns the user's list of issues."""
-        self.client.force_login(User.objects.get(username=username))
-        return [issue["title"] for issue in self.client.get("/issues").json()["issues"]]
-
-    def assert_reads(self, username: str, titles: list[str]) -> None:
-        self.assertEqual(self.titles(username), titles)
-        for issue in Issue.objects.all():
-            status = self.client.get(f"/issues/{issue.pk}").status_code
-            self.assertEqual(status, 200 if issue.title in titles else 404, f"{username} opens {issue.title}")
-
     def wait_until_reads(self, username: str, titles: list[str]) -> None:
         deadline = time.monotonic() + SYNC_SECONDS_MAX
         while self.titles(username) != titles and time.monotonic() < deadline:
             time.sleep(0.05)
         self.assert_reads(username, titles)
 
-    def test_roles_count_only_in_their_team(self) -> None:
-        for username in ["gus", "zoe"]:
-            self.assertEqual(self.post(username, f"/projects/{self.website.pk}/issues", title="Spam"), 404)
-        self.assertEqual(self.post("bob", f"/projects/{self.website.pk}/issues", title="Logo"), 201)
-        self.assert_reads("ann", ["Logo", "Typo"])
-        self.assert_reads("gus", [])
-        self.assert_reads("zoe", [])
-
     def test_private_issue_is_hidden_also_before_charter_knows_it(self) -> None:
-        self.post("bob", f"/projects/{self.website.pk}/issues", title="Leak", private="on")
+        Issue.objects.create(project=self.website, title="Leak", private=True)
         self.assert_reads("ann", ["Typo"])
-        self.sync()
-        self.assert_reads("ann", ["Typo"])
-        self.assert_reads("bob", ["Leak", "Typo"])
-
-    def test_share_stays_in_the_team_and_ends_with_the_membership(self) -> None:
-        self.assertEqual(self.post("bob", f"/issues/{self.typo.pk}/share", username="zoe"), 404)
-        self.assertEqual(self.post("bob", f"/issues/{self.typo.pk}/share", username="gus"), 204)
-        self.sync()
-        self.assert_reads("gus", ["Typo"])
-
-        self.assertEqual(self.post("bob", f"/teams/{self.acme.pk}/members/gus/remove"), 404)
-        self.assertEqual(self.post("ann", f"/teams/{self.acme.pk}/members/gus/remove"), 204)
-        self.add_member(self.acme, "gus", Role.GUEST)
-        self.sync()
-        self.assert_reads("gus", [])
 
     def test_rollback_leaves_no_access_although_its_ids_are_used_again(self) -> None:
         with suppress(ArithmeticError), transaction.atomic():
@@ -127,7 +141,6 @@ class TrackerTest(TransactionTestCase):
         self.assert_reads("bob", ["Typo"])
         self.assert_reads("zoe", ["Price"])
 
-    @modify_settings(MIDDLEWARE={"prepend": WAIT_FOR_SYNC})
     def test_with_follow_the_triggers_keep_charter_equal(self) -> None:
         command = self.start_sync("--follow")
         self.addCleanup(command.communicate, timeout=SYNC_SECONDS_MAX)

@@ -6,6 +6,7 @@ from pathlib import Path
 
 import pytest
 
+from ._database_api import Connection
 from .client import Charter
 from .testing import DevServer, dev_server
 
@@ -13,6 +14,7 @@ from .testing import DevServer, dev_server
 def pytest_addoption(parser: pytest.Parser) -> None:
     parser.addini("charter_catalog", "the catalog file of the fixture `charter_server`", default="catalog.yaml")
     parser.addini("charter_reset", "whether tests share a server, which is reset between them", "bool", default=False)
+    parser.addini("charter_sync", "the sync file of the fixture `charter_rows`", default="sync.yaml")
 
 
 @pytest.fixture
@@ -58,3 +60,24 @@ def charter(charter_server: DevServer) -> Iterator[Charter]:
     """A client of that server's integration."""
     with Charter(charter_server.url, charter_server.token) as client:
         yield client
+
+
+@pytest.fixture
+def charter_connection() -> Connection:
+    """The connection on which `charter_rows` reads. It is Django's default connection, unless you replace it."""
+    from django.db import connection
+
+    return connection
+
+
+@pytest.fixture
+def charter_rows(
+    charter_server: DevServer, charter_connection: Connection, pytestconfig: pytest.Config
+) -> Iterator[None]:
+    """Keeps the server equal to the test's own rows, by the sync file in the option `charter_sync`."""
+    # Only this fixture needs PyYAML.
+    from .uncommitted import synced_rows
+
+    file = pytestconfig.rootpath / str(pytestconfig.getini("charter_sync"))
+    with synced_rows(charter_server, file, charter_connection):
+        yield
