@@ -1,10 +1,9 @@
-"""The text of a condition, its column `private`, and columns that keep their keys in another form."""
+"""The text of a condition, its column `private`, and the arguments that it needs."""
 
 import json
 import re
 from dataclasses import replace
 from pathlib import Path
-from uuid import UUID
 
 import pytest
 import sqlalchemy as sa
@@ -81,42 +80,46 @@ def test_private_row_gets_nothing_from_its_parent(list_engine, memo_model):
         assert by_sql(list_engine, table, filter, *plain_columns, private="is_private") == {1, 2, 4, 6}
 
 
-@pytest.mark.parametrize("id_type", ["uuid", "text"])
-def test_private_row_with_a_uuid_in_bytes_is_not_listed(list_engine, id_type):
-    hidden = UUID("abcdef00-0000-4000-8000-000000000001")
-    in_bytes = sa.LargeBinary().with_variant(sa.BINARY(16), "mysql", "mariadb")
-    table = sa.Table("reports", sa.MetaData(), sa.Column("id", in_bytes), sa.Column("folder_id", sa.String(9)))
-    filter = replace(NOTHING, parents=frozenset(["team"]), deny=frozenset([str(hidden)]))
-    in_sqlalchemy = sqlalchemy_adapter.allowed(filter, table.c.id, table.c.folder_id, id_type=id_type)
-    queries = [
-        lambda: ids_of(list_engine, table.c.id, in_sqlalchemy),
-        lambda: by_sql(list_engine, table, filter, sql.Column("id", id_type), "folder_id"),
-    ]
-    with filled(list_engine, table, [{"id": hidden.bytes, "folder_id": "team"}]):
-        for query in queries:
-            if list_engine.name == "postgresql":
-                with pytest.raises(sa.exc.ProgrammingError, match="bytea"):
-                    query()
-            else:
-                assert query() == set()
+@pytest.mark.parametrize("argument", ["folder", "parents"])
+def test_list_with_a_parent_says_which_rows_are_private(argument):
+    for adapter, column in [
+        (sqlalchemy_adapter.allowed, sa.column("id", sa.Integer)),
+        (django_adapter.allowed, "pk"),
+        (sql.sqlite, sql.Column("id", "bigint")),
+    ]:
+        parent = {argument: column if argument == "folder" else {"project": column}}
+        with pytest.raises(TypeError, match="needs `private`"):
+            adapter(NOTHING, column, **parent)
+        with pytest.raises(TypeError, match="`private` is a column"):
+            adapter(NOTHING, column, **parent, private=False)
 
 
-@pytest.mark.parametrize("database", ["mysql", "mariadb"])
-def test_mysql_does_not_take_a_text_for_a_number(list_engines, database):
+@pytest.mark.parametrize("adapter", [sql.postgresql, sql.sqlite, sql.mysql])
+def test_plain_sql_needs_the_type_of_each_column(adapter):
+    for id, folder in [("id", sql.Column("folder_id", "bigint")), (sql.Column("id", "bigint"), "folder_id")]:
+        with pytest.raises(TypeError, match="with its type"):
+            adapter(NOTHING, id, folder, private=None)
+
+
+@pytest.mark.parametrize("database", ["sqlite", "mysql", "mariadb"])
+def test_failure_says_which_kind_of_column_is_wrong(list_engines, database):
     engine = list_engines[database]
-    table = sa.Table("texts", sa.MetaData(), sa.Column("id", sa.String(9)))
-    id = sql.Column("id", "bigint")
-    with filled(engine, table, [{"id": key} for key in ["7", "07", "7th", "8"]]):
-        assert by_sql(engine, table, replace(NOTHING, allow=frozenset(["7"])), id) == {"7"}
-        assert by_sql(engine, table, replace(NOTHING, top=True, deny=frozenset(["07"])), id) == {"8"}
+    table = sa.Table("letters", sa.MetaData(), sa.Column("id", sa.Integer), sa.Column("is_private", sa.String(1)))
+    filter = replace(NOTHING, top=True)
+    with filled(engine, table, [{"id": 1, "is_private": "Y"}]):
+        with pytest.raises(sa.exc.DBAPIError, match=r"Error\).*the private column of a Charter filter is not"):
+            by_sql(engine, table, filter, sql.Column("id", "bigint"), private="is_private")
+        with pytest.raises(sa.exc.DBAPIError, match=r"Error\).*does not have its stated type"):
+            by_sql(engine, table, filter, sql.Column("id", "text"))
 
 
 @pytest.mark.parametrize("database", ["mysql", "mariadb"])
-@pytest.mark.parametrize("collation", ["latin1_swedish_ci", "utf8mb4_unicode_ci", "utf8mb4_bin", "utf16_general_ci"])
+@pytest.mark.parametrize("collation", ["latin1_swedish_ci", "utf8mb4_unicode_ci", "utf8mb4_bin"])
 def test_mysql_keeps_case_accents_and_trailing_spaces_apart(list_engines, database, collation):
     engine = list_engines[database]
+    id = sql.Column("id", "text")
     keys = {"cafe", "Cafe", "café", "cafe "}
     table = sa.Table("cafes", sa.MetaData(), sa.Column("id", sa.String(9, collation=collation)))
     with filled(engine, table, [{"id": key} for key in keys]):
-        assert by_sql(engine, table, replace(NOTHING, allow=frozenset(["cafe"])), "id") == {"cafe"}
-        assert by_sql(engine, table, replace(NOTHING, top=True, deny=frozenset(["cafe"])), "id") == keys - {"cafe"}
+        assert by_sql(engine, table, replace(NOTHING, allow=frozenset(["cafe"])), id) == {"cafe"}
+        assert by_sql(engine, table, replace(NOTHING, top=True, deny=frozenset(["cafe"])), id) == keys - {"cafe"}

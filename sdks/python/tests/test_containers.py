@@ -46,7 +46,9 @@ def adapters(django_databases):
             db_table = "tasks"
 
     def by_django(engine, filter, parent_types, is_negated=False):
-        condition = django_adapter.allowed(filter, "pk", parents={name: f"{name}_id" for name in parent_types})
+        condition = django_adapter.allowed(
+            filter, "pk", parents={name: f"{name}_id" for name in parent_types}, private=None
+        )
         return {task.pk for task in Task.objects.using(engine.name).filter(~condition if is_negated else condition)}
 
     return [by_django, by_sqlalchemy, by_sql]
@@ -54,14 +56,14 @@ def adapters(django_databases):
 
 def by_sqlalchemy(engine, filter, parent_types, is_negated=False):
     parents = {name: TASKS.c[f"{name}_id"] for name in parent_types}
-    condition = sqlalchemy_adapter.allowed(filter, TASKS.c.id, parents=parents)
+    condition = sqlalchemy_adapter.allowed(filter, TASKS.c.id, parents=parents, private=None)
     with engine.connect() as connection:
         return set(connection.scalars(sa.select(TASKS.c.id).where(~condition if is_negated else condition)))
 
 
 def by_sql(engine, filter, parent_types, is_negated=False):
     parents = {name: sql.Column(f"{name}_id", "bigint") for name in parent_types}
-    condition = PLAIN_SQL[engine.name](filter, sql.Column("id", "bigint"), parents=parents)
+    condition = PLAIN_SQL[engine.name](filter, sql.Column("id", "bigint"), parents=parents, private=None)
     query = f"SELECT id FROM tasks WHERE {'NOT' if is_negated else ''} {condition.sql}"
     with engine.connect() as connection:
         return set(connection.exec_driver_sql(query, tuple(condition.parameters)).scalars())

@@ -105,7 +105,7 @@ def world(key_type, shared, list_engines, django_databases):
 
 def by_sqlalchemy(world, engine, filter, has_folder, is_negated=False):
     columns = world.table.c
-    condition = sqlalchemy_adapter.allowed(filter, columns.id, columns.folder_id if has_folder else None)
+    condition = sqlalchemy_adapter.allowed(filter, columns.id, columns.folder_id if has_folder else None, private=None)
     condition = ~condition if is_negated else condition
     with engine.connect() as connection:
         assert not connection.scalars(sa.select(columns.id).where(condition, columns.id.is_(None))).all()
@@ -114,7 +114,7 @@ def by_sqlalchemy(world, engine, filter, has_folder, is_negated=False):
 
 def by_django(world, engine, filter, has_folder, is_negated=False):
     all_rows = world.model.objects.using(engine.name)
-    condition = django_adapter.allowed(filter, "pk", has_folder and "folder")
+    condition = django_adapter.allowed(filter, "pk", has_folder and "folder", private=None)
     rows = all_rows.exclude(condition) if is_negated else all_rows.filter(condition)
     assert not rows.filter(pk__isnull=True).exists()
     return set(rows.values_list("pk", flat=True))
@@ -122,7 +122,7 @@ def by_django(world, engine, filter, has_folder, is_negated=False):
 
 def by_sql(world, engine, filter, has_folder, is_negated=False):
     folder = has_folder and sql.Column("folder_id", world.key_type)
-    condition = PLAIN_SQL[engine.name](filter, sql.Column("id", world.key_type), folder)
+    condition = PLAIN_SQL[engine.name](filter, sql.Column("id", world.key_type), folder, private=None)
     query = f"SELECT id FROM {world.table.name} WHERE {'NOT' if is_negated else ''} {condition.sql}"
     with engine.connect() as connection:
         parameters = tuple(condition.parameters)
@@ -174,7 +174,7 @@ def test_more_ids_than_a_driver_takes_as_parameters(select, world):
 
 def test_other_spelling_of_an_exception_hides_its_row(select, world):
     key = next(key for key, folder in world.rows.items() if folder is None)
-    other_spelling = {"text": f"{key} ", "bigint": f"0{key}", "uuid": str(key).upper()}[world.key_type]
+    other_spelling = {"text": f" {key}", "bigint": f"0{key}", "uuid": str(key).upper()}[world.key_type]
     filter = replace(NOTHING, top=True, deny=frozenset([other_spelling]))
     assert (key in select(filter)) == filter.selects(key, None) == (world.key_type == "text")
 
@@ -183,23 +183,24 @@ def test_key_that_no_row_can_have_is_left_out(select, world):
     key, folder = next((key, folder) for key, folder in world.rows.items() if folder is not None)
     in_folder = {row for row, parent in world.rows.items() if parent == folder}
     strangers = frozenset(["readme", "NULL", "8.5", "9" * 30])
-    respelled = {"text": "{} ".format, "bigint": "0{}".format, "uuid": lambda key: str(key).upper()}[world.key_type]
+    respelled = {"text": " {}".format, "bigint": "0{}".format, "uuid": "{}0".format}[world.key_type]
     allow = strangers | {respelled(key), f"doc-{key}"}
     parents = strangers | {respelled(folder), f"team-{folder}"}
     assert select(replace(NOTHING, allow=allow, parents=parents)) == set()
     assert select(replace(NOTHING, allow=allow | {str(key)})) == {key}
-    assert select(replace(NOTHING, parents=parents | {str(folder)}, deny=strangers)) == in_folder
+    assert select(replace(NOTHING, parents=parents | {str(folder)})) == in_folder
 
 
-@pytest.mark.parametrize("prefix", ["doc-", "my_doc:", "T"])
-def test_exception_with_a_prefix_is_an_error(select, world, prefix):
+@pytest.mark.parametrize("name", ["doc-{}", "my_doc:{}", "T{}", "salaries"])
+def test_exception_that_the_column_cannot_hold_is_an_error(select, world, name):
     key = next(key for key, folder in world.rows.items() if folder is None)
-    filter = replace(NOTHING, top=True, deny=frozenset([f"{prefix}{key}"]))
-    if world.key_type == "text":
-        assert key in select(filter)
-    else:
-        with pytest.raises(ValueError, match=f"'{prefix}{key}'.*can't hold.*private row.*as the database prints it"):
-            select(filter)
+    filter = replace(NOTHING, top=True, deny=frozenset([name.format(key)]))
+    for has_folder in [True, False]:
+        if world.key_type == "text":
+            assert key in select(filter, has_folder)
+            continue
+        with pytest.raises(ValueError, match=f"'{name.format(key)}'.*can't hold.*private row.*the database prints it"):
+            select(filter, has_folder)
 
 
 @pytest.fixture(scope="module")
@@ -232,25 +233,14 @@ def test_no_column_needs_to_hold_the_folder_of_the_application(select, world, sh
 
 
 @pytest.mark.parametrize(
-    ("key", "columns"), [("doc-7", {"folder": "folder_id"}), ("readme", {"parents": {"folder": "folder_id"}})]
-)
-def test_sqlite_fails_if_a_column_that_is_taken_for_text_could_miss_an_exception(key, columns):
-    condition = sql.sqlite(replace(NOTHING, parents=frozenset(["1"]), deny=frozenset([key])), "id", **columns)
-    with closing(sqlite3.connect(":memory:")) as database:
-        database.executescript("CREATE TABLE docs (id integer, folder_id integer); INSERT INTO docs VALUES (7, 1)")
-        with pytest.raises(sqlite3.OperationalError, match=r"does not fit its column.*as the database prints it"):
-            database.execute(f"SELECT id FROM docs WHERE {condition.sql}", condition.parameters)
-
-
-@pytest.mark.parametrize(
     ("declared", "id", "stored", "lists", "is_selected"),
     [
-        ("integer", "id", 7, {"allow": ["007"]}, False),
-        ("integer", "id", 7, {"allow": ["7", "readme"]}, True),
-        ("integer", "id", 7, {"deny": ["readme"]}, True),
-        ("integer", "id", 7, {"deny": ["007"]}, False),
-        ("", "id", 7, {"deny": ["7"]}, False),
-        ("text", "id", "7", {"deny": ["007"]}, True),
+        ("integer", sql.Column("id", "bigint"), 7, {"allow": ["007"]}, False),
+        ("integer", sql.Column("id", "bigint"), 7, {"allow": ["7", "readme"]}, True),
+        ("integer", sql.Column("id", "bigint"), 7, {"deny": ["007"]}, False),
+        ("integer", sql.Column("id", "bigint"), -(2**63), {"allow": [str(-(2**63) - 1)]}, False),
+        ("", sql.Column("id", "bigint"), 7, {"deny": ["7"]}, False),
+        ("text", sql.Column("id", "text"), "7", {"deny": ["007"]}, True),
         ("integer", sql.Column("id", "bigint"), 1000, {"deny": ["1e3"]}, False),
         ("integer", sql.Column("id", "bigint"), 31, {"deny": ["0x1F"]}, False),
         ("text", sql.Column("id", "uuid"), "AB" * 16, {"deny": ["AB" * 16]}, False),
@@ -317,7 +307,9 @@ NOTES = [{"id": "a", "folder_id": "f"}, {"id": "b", "folder_id": "g"}]
 
 
 def test_text_columns_of_sqlmodel_are_filtered(engine):
-    condition = sqlalchemy_adapter.allowed(replace(NOTHING, parents=frozenset(["f"])), Note.id, Note.folder_id)
+    condition = sqlalchemy_adapter.allowed(
+        replace(NOTHING, parents=frozenset(["f"])), Note.id, Note.folder_id, private=None
+    )
     with filled(engine, Note.__table__, NOTES):
         assert ids_of(engine, Note.id, condition) == {"a"}
 
@@ -329,7 +321,7 @@ def test_loader_criteria_give_each_user_their_rows_or_fail(engine):
             return {note.id for note in session.scalars(sa.select(Note).options(option))}
 
     def condition_on(model):
-        return sqlalchemy_adapter.allowed(readable, model.id, model.folder_id)
+        return sqlalchemy_adapter.allowed(readable, model.id, model.folder_id, private=None)
 
     with filled(engine, Note.__table__, NOTES):
         for folder, expected in [("f", {"a"}), ("g", {"b"}), ("h", set())]:

@@ -2,7 +2,9 @@
 
 from typing import Literal, assert_type
 
-from charter_sdk import AsyncCharter, Charter
+from sqlalchemy import column
+
+from charter_sdk import AsyncCharter, Charter, Filter, django, sql, sqlalchemy
 from charter_sdk.fastapi import Guard
 
 Permission = Literal["docs.doc.edit", "docs.doc.read"]
@@ -20,6 +22,15 @@ async def mistyped_keys_fail(charter: Charter[Permission], other: AsyncCharter[P
     guard = Guard(charter, user=lambda: "alice")
     guard.require("docs.doc.read", "doc:{id}")
     guard.require("docs.doc.raed", "doc:{id}")  # type: ignore[arg-type]
+
+
+def list_with_a_parent_needs_private(filter: Filter, typed: sql.Column) -> None:
+    sql.sqlite(filter, typed)
+    sql.sqlite(filter, typed, typed, private=None)
+    sql.sqlite(filter, "id")  # type: ignore[call-overload]
+    sql.sqlite(filter, typed, typed)  # type: ignore[call-overload]
+    django.allowed(filter, "pk", parents={"project": "project"})  # type: ignore[call-overload]
+    sqlalchemy.allowed(filter, column("id"), column("folder_id"))  # type: ignore[call-overload]
 
 
 def any_key_passes_without_a_type() -> None:

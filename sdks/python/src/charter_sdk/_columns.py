@@ -2,19 +2,21 @@
 
 from collections.abc import Collection, Iterable, Mapping
 from dataclasses import dataclass
+from enum import Enum
 from typing import Literal, TypeVar, get_args
 
-from ._spellings import PREFIXED_INTEGER, PREFIXED_UUID, as_integer, as_uuid
+from ._spellings import NUMBER, as_integer, as_uuid
 from .filter import Filter
 
 KeyType = Literal["text", "bigint", "uuid"]
 Database = Literal["postgresql", "sqlite", "mysql"]
 AnyColumn = TypeVar("AnyColumn")
 
-MISFIT_REMEDY = (
-    "The list could show a private row. Tell Charter each id as the database prints it, and delete an object that is "
-    "no row of this table, or give it another type"
-)
+
+class Unstated(Enum):
+    """The default of `private`. It differs from None, which says that the table has no private rows."""
+
+    UNSTATED = "unstated"
 
 
 @dataclass(frozen=True)
@@ -26,20 +28,27 @@ class Lists:
     types: tuple[KeyType, ...]
 
     @staticmethod
-    def of(filter: Filter, id_type: KeyType, key_types: Mapping[str, KeyType], *, is_strict: bool) -> "Lists":
-        """Leaves out the keys that no row can have, such as the folder `acme` beside a column of integers.
-
-        Raises a `ValueError` if the filter does not fit the table, because the query would select the wrong rows.
-        """
+    def of(filter: Filter, id_type: KeyType, key_types: Mapping[str, KeyType]) -> "Lists":
+        """Raises a `ValueError` if the filter does not fit the table, because the query would select the wrong rows."""
         types = (id_type, *key_types.values(), id_type)
         if not set(types) <= set(get_args(KeyType)):
             raise ValueError("the type of a key is `text`, `bigint` or `uuid`")
         _require_columns(filter, key_types)
-        require_exceptions_fit(filter, id_type, is_strict=is_strict)
-        # `07` is another object than `7`. It still denies the row 7, in case it was meant for that row.
-        exceptions = [as_printed(key, id_type) or key for key in sorted(filter.deny)]
-        lists = [sorted(filter.allow), *(sorted(filter.parents_of(name)) for name in key_types), exceptions]
-        return Lists(tuple(map(_fitting, lists, types)), types)
+        parents = (sorted(filter.parents_of(name)) for name in key_types)
+        lists = (sorted(filter.allow), *parents, _exceptions(filter, id_type))
+        for keys, key_type in zip(lists, types, strict=True):
+            if key_type == "uuid":
+                _require_usual_spelling(keys)
+        return Lists(lists, types)
+
+
+def fitting(keys: Iterable[str], key_type: KeyType) -> list[str]:
+    """Leaves out the keys that no row can have, such as the folder `acme` beside a column of integers."""
+    return [key for key in keys if as_printed(key, key_type) == key]
+
+
+def numbers_among(keys: Iterable[str]) -> list[str]:
+    return [key for key in keys if NUMBER.fullmatch(key)]
 
 
 def parent_columns(folder: AnyColumn | None, parents: Mapping[str, AnyColumn] | None) -> dict[str, AnyColumn]:
@@ -49,6 +58,19 @@ def parent_columns(folder: AnyColumn | None, parents: Mapping[str, AnyColumn] | 
     if parents:
         raise TypeError("the order of the parents counts, so give the folder's column in `parents` too")
     return {"folder": folder}
+
+
+def private_column(private: AnyColumn | Unstated | None, parents: Collection[str]) -> AnyColumn | None:
+    if isinstance(private, bool):
+        raise TypeError("`private` is a column, or None if the table has no private rows")
+    if not isinstance(private, Unstated):
+        return private
+    if parents:
+        raise TypeError(
+            "a list with a parent's column needs `private`: give the column that marks private rows, or "
+            "`private=None` if the table has no private rows"
+        )
+    return None
 
 
 def _require_columns(filter: Filter, parent_types: Collection[str]) -> None:
@@ -65,33 +87,29 @@ def _require_columns(filter: Filter, parent_types: Collection[str]) -> None:
             )
 
 
-def _fitting(keys: Iterable[str], key_type: KeyType) -> list[str]:
-    return [key for key in keys if as_printed(key, key_type) == key]
-
-
-def first_misfit(filter: Filter, id_type: KeyType, *, is_strict: bool) -> str | None:
-    """Returns a denied key that may be meant for a row, although the column can't hold it and so can't hide that row.
-
-    That is a value with a prefix, such as `doc-7`. With `is_strict`, it is also any other key, such as `readme`. A call
-    with `folder` is not strict, because programs rely on it to leave such a key out.
-    """
-    prefixed_value = PREFIXED_UUID if id_type == "uuid" else PREFIXED_INTEGER
+def _exceptions(filter: Filter, id_type: KeyType) -> list[str]:
+    """Returns the denied keys as the column prints them. `07` denies the row 7, in case it was meant for that row."""
     # These folders are no rows of the application's database.
     roots = (filter.application_folder, filter.root)
-    for key in filter.deny:
-        if as_printed(key, id_type) is not None or key in roots:
-            continue
-        if is_strict or prefixed_value.fullmatch(key):
-            return key
-    return None
+    exceptions = []
+    for key in sorted(filter.deny):
+        printed = as_printed(key, id_type)
+        if printed is not None:
+            exceptions.append(printed)
+        elif key not in roots:
+            raise ValueError(
+                f"the filter denies the row {key!r}, which a column of the type `{id_type}` can't hold. The list could "
+                "show a private row. Tell Charter each id as the database prints it, and delete an object that is no "
+                "row of this table, or give it another type"
+            )
+    return exceptions
 
 
-def require_exceptions_fit(filter: Filter, id_type: KeyType, *, is_strict: bool) -> None:
-    misfit = first_misfit(filter, id_type, is_strict=is_strict)
-    if misfit is not None:
-        raise ValueError(
-            f"the filter denies the row {misfit!r}, which a column of the type `{id_type}` can't hold. {MISFIT_REMEDY}"
-        )
+def _require_usual_spelling(keys: Iterable[str]) -> None:
+    """A column of text may print a UUID in any spelling, so the row of such a key would be missing from the list."""
+    for key in keys:
+        if as_printed(key, "uuid") not in (None, key):
+            raise ValueError(f"the filter has the key {key!r}. Tell Charter each UUID in lower case with hyphens")
 
 
 def stated_key_types(folder_type: KeyType | None, key_types: Mapping[str, KeyType] | None) -> dict[str, KeyType]:
@@ -112,7 +130,7 @@ def as_printed(key: str, key_type: KeyType) -> str | None:
     """Returns the key as `str` prints the column's value, or None if it is no such value."""
     if key_type == "bigint":
         integer = as_integer(key)
-        return str(integer) if integer is not None and -(2**63) <= integer < 2**63 else None
+        return None if integer is None else str(integer)
     if key_type == "uuid":
         uuid = as_uuid(key)
         return None if uuid is None else str(uuid)

@@ -4,10 +4,8 @@ import re
 from contextlib import suppress
 from uuid import UUID
 
-_PREFIX = "[a-z][a-z_:-]*"
-# These match a value with a word in front, such as `doc-7`.
-PREFIXED_INTEGER = re.compile(_PREFIX + "[0-9]+", re.IGNORECASE)
-PREFIXED_UUID = re.compile(_PREFIX + "[0-9a-f]{8}(-?[0-9a-f]{4}){3}-?[0-9a-f]{12}", re.IGNORECASE)
+# A numeric column may print a value like this, such as `7`, `00007` or `7.50`.
+NUMBER = re.compile(r"-?[0-9]+(\.[0-9]+)?")
 
 
 def as_uuid(key: str) -> UUID | None:
@@ -27,6 +25,12 @@ def as_integer(key: str) -> int | None:
     except ValueError:
         return None
     return int(number) if number.is_integer() else None
+
+
+def is_int64(key: str) -> bool:
+    """Says whether the key is a signed integer of 64 bits, spelled as a database prints it."""
+    integer = as_integer(key)
+    return integer is not None and str(integer) == key and -(2**63) <= integer < 2**63
 
 
 def printed_forms(key: str) -> list[str]:

@@ -1,7 +1,7 @@
 """A filter as a condition for Django's `QuerySet.filter`, and the middleware `WaitForSync`."""
 
 from collections.abc import Mapping
-from typing import Any
+from typing import Any, overload
 
 from django.db import models
 from django.db.backends.base.base import BaseDatabaseWrapper
@@ -9,9 +9,10 @@ from django.db.models.sql.compiler import SQLCompiler
 
 from ._columns import (
     KeyType,
+    Unstated,
     database_named,
     parent_columns,
-    require_exceptions_fit,
+    private_column,
     stated_key_types,
     unknown_key_type,
 )
@@ -22,13 +23,38 @@ from .sql import Column, _UuidAsDigits, condition
 __all__ = ["WaitForSync", "allowed"]
 
 
+@overload
+def allowed(
+    filter: Filter,
+    id: str,
+    folder: None = None,
+    *,
+    private: str | None = None,
+    id_type: KeyType | None = None,
+) -> models.Q: ...
+
+
+@overload
 def allowed(
     filter: Filter,
     id: str,
     folder: str | None = None,
     *,
     parents: Mapping[str, str] | None = None,
-    private: str | None = None,
+    private: str | None,
+    id_type: KeyType | None = None,
+    folder_type: KeyType | None = None,
+    key_types: Mapping[str, KeyType] | None = None,
+) -> models.Q: ...
+
+
+def allowed(
+    filter: Filter,
+    id: str,
+    folder: str | None = None,
+    *,
+    parents: Mapping[str, str] | None = None,
+    private: str | Unstated | None = Unstated.UNSTATED,
     id_type: KeyType | None = None,
     folder_type: KeyType | None = None,
     key_types: Mapping[str, KeyType] | None = None,
@@ -36,14 +62,15 @@ def allowed(
     """Returns the condition on the fields with a row's id and parent, such as `pk` and `folder`.
 
     `parents` has a field for each type of parent, nearest first. A row lies in the first parent that is not NULL.
-    `private` names a boolean field. A row in which it is true gets nothing from its parent.
+    `private` names a boolean field, and a row in which it is true gets nothing from its parent. A call with a parent's
+    field needs `private`, which is None if the table has no private rows.
 
     For a field of another class than Django's texts, integers and UUIDs, say how the database stores its values: in
     `id_type`, in `folder_type`, or in `key_types` under the type of the parent.
     """
     stated = stated_key_types(folder_type, key_types)
     fields = parent_columns(folder, parents)
-    expression = _Allowed(filter, id, fields, private, id_type, stated, has_only_folder=folder is not None)
+    expression = _Allowed(filter, id, fields, private_column(private, fields), id_type, stated)
     return models.Q(_Holds(expression, True))
 
 
@@ -65,8 +92,6 @@ class _Allowed(models.Func):
         private: str | None,
         id_type: KeyType | None,
         key_types: dict[str, KeyType],
-        *,
-        has_only_folder: bool,
     ) -> None:
         fields = [id, *parents.values()] if private is None else [id, *parents.values(), private]
         super().__init__(*map(models.F, fields), output_field=models.BooleanField())
@@ -75,7 +100,6 @@ class _Allowed(models.Func):
         self.has_private = private is not None
         self.id_type = id_type
         self.key_types = key_types
-        self.has_only_folder = has_only_folder
 
     def as_sql(
         self, compiler: SQLCompiler, connection: BaseDatabaseWrapper, *_: object, **__: object
@@ -83,16 +107,11 @@ class _Allowed(models.Func):
         id_source, *parent_sources = self.get_source_expressions()
         private = _name_of(compiler, parent_sources.pop()) if self.has_private else None
         id = _column(compiler, id_source, self.id_type, "id_type")
-        # Such a field may convert its values, so that a key of any form may be meant for a row.
-        if self.id_type is not None or hasattr(_stored_field(id_source.output_field), "from_db_value"):
-            require_exceptions_fit(self.charter_filter, id.type, is_strict=True)
         parents = {
             name: _column(compiler, source, self.key_types.get(name), "key_types")
             for name, source in zip(self.parent_types, parent_sources, strict=True)
         }
         database = database_named(connection.vendor)
-        if self.has_only_folder:
-            return condition(self.charter_filter, id, parents["folder"], database, "%s", private=private)
         return condition(self.charter_filter, id, None, database, "%s", parents=parents, private=private)
 
 
@@ -109,7 +128,8 @@ def _column(compiler: SQLCompiler, source: models.Expression, stated_type: KeyTy
     if isinstance(field, models.GenericIPAddressField) and compiler.connection.vendor == "postgresql":
         # PostgreSQL stores an address as `inet`, and a cast to text would add a netmask.
         sql = f"host({sql})"
-    if isinstance(field, models.UUIDField) and stated_type is None:
+    is_on_mysql = compiler.connection.vendor == "mysql" and not getattr(compiler.connection, "mysql_is_mariadb", False)
+    if isinstance(field, models.UUIDField) and stated_type is None and is_on_mysql:
         return _UuidAsDigits(sql, "uuid")
     return Column(sql, stated_type or _key_type(field, argument))
 
