@@ -4,37 +4,38 @@
 // A condition has two parts. The exact part decides about each row, but no database can use an index for it. So a
 // filter with few keys also gets a narrowing part, which compares the bare columns with the same keys and so finds the
 // user's rows by the indexes. A collation may let that part find further rows, which the exact part then refuses.
+//
+// A column may not have its stated type. The exact part fails the query at such a row, so the narrowing part must find
+// that row too.
 
 import { invalidArgument } from "./errors.js";
-import { type ColumnType, type Database, parameter, storedForms, withPrefixes } from "./parameters.js";
-import { type Comparison, COMPARISONS, type Inspection, INSPECTIONS } from "./syntax.js";
-import { firstMisfit, type List, MISFIT_REMEDY, requireExceptionsFit, storedKeys, type TableFilter } from "./table.js";
+import { type Dialect, parameter, soughtForms } from "./parameters.js";
+import { isInt64, type KeyType, numbersAmong } from "./spellings.js";
+import * as syntax from "./syntax.js";
+import { exceptionsOf, type List, requireUsualSpelling, type TableFilter } from "./table.js";
 
 // With more keys, a page is found sooner by reading the table in its order, and planning the query takes too long.
 const NARROWING_KEYS_MAX = 1000;
-const WRONG_TYPE = "'the id column of a Charter filter must be text, an integer or a UUID, and not '";
-const MISFIT = "'a Charter filter denies an id that does not fit its column of the type '";
 
 /** A piece of SQL: text, a column of the application, or a parameter with the place of its list. */
 export type Piece<Column> = string | { column: Column } | { parameter: string; place: number };
 
-/** A list with only the keys that its column can hold. */
+/** A list with the type of its column. */
 interface TypedList<Column> {
   /** `allow` has the place 0. The parents follow, and then `deny`. */
   place: number;
   column: Column;
-  type: ColumnType;
+  type: KeyType;
   keys: readonly string[];
-  comparison: Comparison;
 }
 
 /** Returns the condition. `typeOf` gives the type of a list's column. */
 export function conditionOf<Column>(
   table: TableFilter<Column>,
-  dialect: Database,
-  typeOf: (list: List<Column>) => ColumnType,
+  dialect: Dialect,
+  typeOf: (list: List<Column>) => KeyType,
 ): Piece<Column>[] {
-  if (!Object.hasOwn(COMPARISONS, dialect)) {
+  if (!Object.hasOwn(syntax.ROWS, dialect)) {
     throw invalidArgument("dialect", "must be `postgresql`, `sqlite` or `mysql`");
   }
   return new Writer(table, dialect, typeOf).condition();
@@ -42,66 +43,87 @@ export function conditionOf<Column>(
 
 class Writer<Column> {
   readonly #table: TableFilter<Column>;
-  readonly #dialect: Database;
+  readonly #dialect: Dialect;
   readonly #allow: TypedList<Column>;
   readonly #parents: TypedList<Column>[];
   readonly #deny: TypedList<Column>;
 
-  constructor(table: TableFilter<Column>, dialect: Database, typeOf: (list: List<Column>) => ColumnType) {
+  constructor(table: TableFilter<Column>, dialect: Dialect, typeOf: (list: List<Column>) => KeyType) {
     this.#table = table;
     this.#dialect = dialect;
-    this.#allow = typedList(table.allow, 0, typeOf(table.allow), dialect);
-    this.#parents = table.parents.map((list, index) => typedList(list, 1 + index, typeOf(list), dialect));
-    this.#deny = typedList(table.deny, 1 + table.parents.length, this.#allow.type, dialect);
-    if (this.#deny.type !== "unstated") requireExceptionsFit(table, this.#deny.type);
+    this.#allow = { ...table.allow, place: 0, type: typeOf(table.allow) };
+    this.#parents = table.parents.map((list, index) => ({ ...list, place: 1 + index, type: typeOf(list) }));
+    this.#deny = { ...this.#allow, place: 1 + table.parents.length, keys: exceptionsOf(table, this.#allow.type) };
+    for (const { keys, type } of [this.#allow, ...this.#parents]) requireUsualSpelling(keys, type);
   }
 
   condition(): Piece<Column>[] {
     const { all, top } = this.#table;
     const selectsAnyRow = all || (top && this.#parents.length === 0);
     const keyCount = [this.#allow, ...this.#parents].reduce((sum, list) => sum + list.keys.length, 0);
-    // Such a filter selects no row, but the exact part must still get to refuse an exception that doesn't fit.
-    const hasOnlyExceptions = keyCount === 0 && !top && this.#deny.keys.length > 0;
-    if (selectsAnyRow || hasOnlyExceptions || keyCount > NARROWING_KEYS_MAX) return this.#exact();
+    if (selectsAnyRow || keyCount > NARROWING_KEYS_MAX) return this.#exact();
     return ["(", ...this.#narrowing(), " AND ", ...this.#exact(), ")"];
   }
 
   #narrowing(): Piece<Column>[] {
-    const alternatives = this.#allow.keys.length > 0 ? [this.#isFound(this.#allow)] : [];
-    const nearerAreNull: Piece<Column>[][] = [];
-    for (const list of this.#parents) {
-      if (list.keys.length > 0) alternatives.push(joined(" AND ", [...nearerAreNull, this.#isFound(list)]));
-      nearerAreNull.push(around("{} IS NULL", list.column));
+    const withoutParents = (count: number) =>
+      this.#parents.slice(0, count).map((it) => around("{} IS NULL", it.column));
+    const lists = [this.#allow, ...this.#parents].filter((list) => list.keys.length > 0);
+    const alternatives: Piece<Column>[][] = [];
+    for (const list of lists) {
+      alternatives.push(joined(" AND ", [...withoutParents(Math.max(list.place - 1, 0)), this.#isFound(list)]));
+      if (this.#dialect === "sqlite") alternatives.push(around(syntax.SQLITE_OTHER_TYPES[list.type], list.column));
     }
-    if (this.#table.top) alternatives.push(joined(" AND ", nearerAreNull));
+    if (this.#table.top) alternatives.push(joined(" AND ", withoutParents(this.#parents.length)));
+    const hasTexts = lists.some((list) => list.type !== "bigint");
+    if (this.#dialect === "mysql" && hasTexts) alternatives.push([syntax.MYSQL_PADS]);
     if (alternatives.length === 0) alternatives.push([truth(false)]);
     return ["(", ...joined(" OR ", alternatives), ")"];
   }
 
-  #isFound({ place, column, type, keys, comparison }: TypedList<Column>): Piece<Column>[] {
-    // MySQL uses an index only for keys that stand in the query one by one.
-    const values = this.#dialect === "mysql" ? storedForms(keys, type) : [parameter(keys, type, this.#dialect, true)];
-    const parameters = values.map((value): Piece<Column>[] => [{ parameter: value, place }]);
-    return [...around(comparison.indexed, column), " ", ...filled(comparison.isFound, joined(", ", parameters))];
+  #isFound(list: TypedList<Column>): Piece<Column>[] {
+    const { place, column, type, keys } = list;
+    if (this.#dialect === "mysql") {
+      // MySQL uses an index only for keys that stand in the query one by one.
+      const each = type === "bigint" ? syntax.MYSQL_DECIMAL : "{}";
+      const values = soughtForms(keys, type, "mysql").map((form) => filled<Column>(each, [{ parameter: form, place }]));
+      // Without NULL, MySQL would put a single key in the place of the column in the exact part.
+      return [{ column }, " IN (", ...joined(", ", [...values, ["NULL"]]), ")"];
+    }
+    const bound = this.#parameter(list, true);
+    if (this.#dialect === "sqlite") return [{ column }, " IN ", ...filled(syntax.ROWS.sqlite, bound)];
+    // PostgreSQL drops a cast to the type that the column has. Some libraries keep a UUID as 32 characters.
+    const value = around(type === "bigint" ? "{}" : `CAST({} AS ${type})`, column);
+    const needsNumeric = type === "bigint" && !numbersAmong(keys).every(isInt64);
+    return [...value, " = ANY(", ...postgresqlArray(bound, needsNumeric ? "numeric" : type), ")"];
   }
 
   // This part is never NULL, because NULL would hide a row from the negation too.
   #exact(): Piece<Column>[] {
     const alternatives: Piece<Column>[][] = this.#table.all ? [[truth(true)]] : [];
-    alternatives.push(...this.#refusalOfMisfits(), this.#isListed(this.#allow), this.#inherits());
+    alternatives.push(...this.#refusals(), this.#comparison(this.#allow, "IN"), this.#inherits());
     return ["(", ...joined(" OR ", alternatives), ")"];
   }
 
-  #inherits(): Piece<Column>[] {
-    const parts: Piece<Column>[][] = [];
-    if (this.#table.private !== undefined) {
-      // A column of SQLite may hold a text such as `true`, which `IS TRUE` takes for false.
-      const isNotPrivate = this.#dialect === "sqlite" ? "COALESCE({}, 0) = 0" : "{} IS NOT TRUE";
-      parts.push(around(isNotPrivate, this.#table.private));
+  /** Returns alternatives that are false, or fail the query at a row with a value of the wrong type. */
+  #refusals(): Piece<Column>[][] {
+    const refusal = syntax.REFUSALS[this.#dialect];
+    const faults = [this.#allow, ...this.#parents].flatMap(({ column, type }) => {
+      const wrongKey = syntax.WRONG_KEYS[this.#dialect][type];
+      return wrongKey === undefined ? [] : [around(wrongKey, column)];
+    });
+    const refusals = faults.length > 0 ? [filled(refusal(syntax.WRONG_KEY), joined(" OR ", faults))] : [];
+    const wrongFlag = syntax.WRONG_FLAGS[this.#dialect];
+    if (this.#table.private !== undefined && wrongFlag !== undefined) {
+      refusals.push(filled(refusal(syntax.WRONG_FLAG), around(wrongFlag, this.#table.private)));
     }
-    const { hasItsType } = this.#deny.comparison;
-    if (hasItsType !== undefined) parts.push(around(hasItsType, this.#deny.column));
-    parts.push(this.#parentAllows(), this.#isNoException());
+    return refusals;
+  }
+
+  #inherits(): Piece<Column>[] {
+    const flag = this.#table.private;
+    const isNotPrivate = flag === undefined ? [] : [around<Column>("{} IS NOT TRUE", flag)];
+    const parts = [...isNotPrivate, this.#parentAllows(), this.#comparison(this.#deny, "NOT IN")];
     return ["(", ...joined(" AND ", parts), ")"];
   }
 
@@ -110,57 +132,29 @@ class Writer<Column> {
     if (this.#parents.length === 0) return [top];
     const cases = this.#parents.flatMap((list) => [
       ...around(" WHEN {} IS NOT NULL THEN ", list.column),
-      ...this.#isListed(list),
+      ...this.#comparison(list, "IN"),
     ]);
     return ["CASE", ...cases, ` ELSE ${top} END`];
   }
 
-  #isListed(list: TypedList<Column>): Piece<Column>[] {
-    return [...around(list.comparison.exact, list.column), " IN ", ...this.#rows(list)];
+  #comparison(list: TypedList<Column>, operator: "IN" | "NOT IN"): Piece<Column>[] {
+    const value = around(syntax.EXACT_FORMS[this.#dialect][list.type], list.column);
+    const bound = this.#parameter(list, false);
+    const keys =
+      this.#dialect === "postgresql" ? postgresqlArray(bound, list.type === "uuid" ? "uuid" : "text") : bound;
+    return [...value, ` ${operator} `, ...filled(syntax.ROWS[this.#dialect], keys)];
   }
 
-  #isNoException(): Piece<Column>[] {
-    const { column, type, keys, comparison } = this.#deny;
-    const id = around(comparison.denied ?? comparison.exact, column);
-    const inspection = INSPECTIONS[this.#dialect];
-    if (type !== "unstated" || inspection === undefined) return [...id, " NOT IN ", ...this.#rows(this.#deny)];
-    const rows = this.#rows({ ...this.#deny, keys: withPrefixes(keys) });
-    return ["(", ...around(prefixOfId(inspection), column), " || ", ...id, ") NOT IN ", ...rows];
-  }
-
-  #rows({ place, type, keys, comparison }: TypedList<Column>): Piece<Column>[] {
-    return filled(comparison.rows, [{ parameter: parameter(keys, type, this.#dialect, false), place }]);
-  }
-
-  /** Returns an alternative that is false or fails, if an exception could miss its row under the id's type. */
-  #refusalOfMisfits(): Piece<Column>[][] {
-    const { column, type } = this.#deny;
-    const inspection = INSPECTIONS[this.#dialect];
-    const mayHaveAnotherType = type === "unstated" || (type === "text" && this.#dialect === "sqlite");
-    if (inspection === undefined || !mayHaveAnotherType) return [];
-    const unfit = inspection.valueTypes.filter(({ keyType }) => firstMisfit(this.#table, keyType) !== undefined);
-    if (unfit.length === 0) return [];
-    const names = unfit.flatMap((valueType) => valueType.names).join("', '");
-    const failure = inspection.failure.replace("{}", `${MISFIT} || ${inspection.typeOf} || '. ${MISFIT_REMEDY}'`);
-    return [around(`CASE WHEN ${inspection.typeOf} IN ('${names}') THEN ${failure} END IS NOT NULL`, column)];
+  #parameter({ place, type, keys }: TypedList<Column>, isNarrowing: boolean): Piece<Column>[] {
+    return [{ parameter: parameter(keys, type, this.#dialect, isNarrowing), place }];
   }
 }
 
-function typedList<Column>(list: List<Column>, place: number, type: ColumnType, dialect: Database): TypedList<Column> {
-  const comparison = COMPARISONS[dialect][type];
-  if (comparison === undefined) {
-    throw invalidArgument("dialect", `\`${dialect}\` needs the type of each column, in \`idType\` and \`keyTypes\``);
-  }
-  const keys = type === "unstated" ? list.keys : storedKeys(list, type);
-  return { place, column: list.column, type, keys, comparison };
-}
-
-// With any other type, such as bytes, an exception could miss its row.
-function prefixOfId({ typeOf, textTypes, valueTypes, failure }: Inspection): string {
-  const texts = textTypes.map((name) => `WHEN '${name}' THEN 'text:'`);
-  const values = valueTypes.flatMap((type) => type.names).map((name) => `WHEN '${name}' THEN 'value:'`);
-  const otherwise = failure.replace("{}", `${WRONG_TYPE} || ${typeOf}`);
-  return `CASE ${typeOf} ${[...texts, ...values].join(" ")} ELSE ${otherwise} END`;
+function postgresqlArray<Column>(bound: Piece<Column>[], element: KeyType | "numeric"): Piece<Column>[] {
+  return filled(
+    element === "text" ? syntax.POSTGRESQL_TEXTS : `CAST(${syntax.POSTGRESQL_TEXTS} AS ${element}[])`,
+    bound,
+  );
 }
 
 function truth(value: boolean): string {

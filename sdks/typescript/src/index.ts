@@ -14,6 +14,7 @@ export type * from "./explanation-types.js";
 export type * from "./feed-types.js";
 export { Filter, type RowKey } from "./filter.js";
 export { Marks, type MarksOptions, type MarksQuery, NotInEffectError } from "./marks.js";
+export type { Dialect } from "./parameters.js";
 export type { KeyType } from "./spellings.js";
-export { type Dialect, type MysqlOptions, sqlFilter, type SqlOptions } from "./sql.js";
+export { sqlFilter, type SqlOptions } from "./sql.js";
 export type * from "./types.js";

@@ -1,41 +1,50 @@
 // How the keys of a filter become the parameters of its condition.
 
 import { invalidArgument } from "./errors.js";
-import { type KeyType, printedAs, printedForms } from "./spellings.js";
+import { fitting, isInt64, type KeyType, numbersAmong } from "./spellings.js";
 
 /** The databases that a filter can be written for. `mysql` also stands for MariaDB. */
-export type Database = "postgresql" | "sqlite" | "mysql";
-
-/** The type of a column, or `unstated` if only the database knows it. */
-export type ColumnType = KeyType | "unstated";
+export type Dialect = "postgresql" | "sqlite" | "mysql";
 
 /** Returns the keys as the text for one placeholder: a line for each key on PostgreSQL, and otherwise JSON. */
-export function parameter(keys: readonly string[], type: ColumnType, dialect: Database, isNarrowing: boolean): string {
+export function parameter(keys: readonly string[], type: KeyType, dialect: Dialect, isNarrowing: boolean): string {
+  // On PostgreSQL, both parts of a condition share a parameter.
+  const isSought = isNarrowing || dialect === "postgresql";
+  const forms = isSought ? soughtForms(keys, type, dialect) : exactForms(keys, type, dialect);
+  if (dialect !== "sqlite") refusePadding(forms);
   if (dialect === "postgresql") {
-    if (keys.some((key) => key.includes("\n"))) throw invalidArgument("filter", "has a key with a line break");
-    return keys.join("\n");
+    if (forms.some((form) => form.includes("\n"))) throw invalidArgument("filter", "has a key with a line break");
+    return forms.join("\n");
   }
-  if (dialect === "mysql") return JSON.stringify(type === "uuid" ? asDigits(keys) : keys);
-  if (type === "uuid") return JSON.stringify(isNarrowing ? storedForms(keys, type) : [...keys, ...asDigits(keys)]);
-  // A column without a type may hold a text key as an integer, and then doesn't convert a text.
-  const integers = keys.filter((key) => printedAs(key, "bigint") === key);
-  const texts = type === "bigint" ? [] : keys.map((key) => JSON.stringify(key));
-  return `[${[...texts, ...integers].join(",")}]`;
+  const hasIntegers = dialect === "sqlite" && type === "bigint";
+  return `[${forms.map((form) => (hasIntegers && isInt64(form) ? form : JSON.stringify(form))).join(",")}]`;
 }
 
-/** Returns what a column of text may have for the keys. Some libraries store a UUID without hyphens. */
-export function storedForms(keys: readonly string[], type: ColumnType): readonly string[] {
-  if (type !== "uuid") return keys;
-  const lowerCase = [...keys, ...asDigits(keys)];
-  return [...lowerCase, ...lowerCase.map((form) => form.toUpperCase())];
+/** Returns what the narrowing part looks for. That includes keys which only a column of another type could hold. */
+export function soughtForms(keys: readonly string[], type: KeyType, dialect: Dialect): readonly string[] {
+  if (type === "text") return keys;
+  if (type === "bigint") return numbersAmong(keys);
+  const uuids = fitting(keys, type);
+  if (dialect === "postgresql") return uuids;
+  // A column of text may have a UUID without hyphens, or in upper case.
+  const digits = asDigits(uuids);
+  return [...keys, ...digits, ...[...uuids, ...digits].map((form) => form.toUpperCase())];
 }
 
-/**
- * Returns the exceptions for an id of an unstated type. `007` hides the row 7 only in a column of integers. So each key
- * is sent once for text and once as a value, and the database picks by a prefix.
- */
-export function withPrefixes(keys: readonly string[]): string[] {
-  return keys.flatMap((key) => [`text:${key}`, ...printedForms(key).map((form) => `value:${form}`)]);
+export function refusePadding(keys: readonly string[]): void {
+  const padded = keys.find((key) => key.endsWith(" "));
+  if (padded === undefined) return;
+  throw invalidArgument(
+    "filter",
+    `has the key \`${padded}\`, which ends with a space and so would miss its row in a column of the type char(n). ` +
+      "Tell Charter each id without spaces at its end",
+  );
+}
+
+function exactForms(keys: readonly string[], type: KeyType, dialect: Dialect): string[] {
+  const forms = fitting(keys, type);
+  if (type !== "uuid") return forms;
+  return dialect === "mysql" ? asDigits(forms) : [...forms, ...asDigits(forms)];
 }
 
 function asDigits(uuids: readonly string[]): string[] {

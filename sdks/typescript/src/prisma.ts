@@ -1,13 +1,14 @@
 import { invalidArgument } from "./errors.js";
 import type { Filter } from "./filter.js";
-import type { KeyType } from "./spellings.js";
+import { refusePadding } from "./parameters.js";
+import { fitting, type KeyType } from "./spellings.js";
 import {
   type Columns,
+  exceptionsOf,
   type List,
   listsOf,
   misfitError,
-  requireExceptionsFit,
-  storedKeys,
+  requireUsualSpelling,
   tableFilter,
 } from "./table.js";
 
@@ -31,6 +32,15 @@ export function uuidField(field: PrismaField): PrismaField {
   return { name: field.name, typeName: "Uuid" };
 }
 
+/**
+ * States that the database compares a `String` field exactly. Prisma writes the comparison itself, so a column that
+ * ignores case would give `Acme` the access of `acme`. For such a column, call `sqlFilter`.
+ */
+export function caseSensitiveField(field: PrismaField): PrismaField {
+  if (field.typeName !== "String") throw invalidArgument("field", "must have the type String");
+  return { name: field.name, typeName: "CaseSensitiveString" };
+}
+
 /** Returns a filter as a condition for `where`, given the fields with a row's id and with the ids of its parents. */
 export function prismaFilter(filter: Filter, fields: Columns<PrismaField>): PrismaCondition {
   const table = tableFilter(filter, fields);
@@ -38,7 +48,9 @@ export function prismaFilter(filter: Filter, fields: Columns<PrismaField>): Pris
   if (count > KEYS_MAX) {
     throw invalidArgument("filter", `has ${count} ids, and Prisma takes ${KEYS_MAX}: use \`within\` or \`sqlFilter\``);
   }
-  requireExceptionsFit(table, keyTypeOf(fields.id));
+  const deny = { ...table.deny, keys: exceptionsOf(table, keyTypeOf(fields.id)) };
+  const misfit = deny.keys.find((key) => !canHold(fields.id, key));
+  if (misfit !== undefined) throw misfitError(misfit, fields.id.typeName);
   const isNotPrivate = table.private === undefined ? [] : [isFalse(table.private)];
   const parentAllows: object[] = [];
   const nearerAreNull: object[] = [];
@@ -47,11 +59,11 @@ export function prismaFilter(filter: Filter, fields: Columns<PrismaField>): Pris
     nearerAreNull.push({ [list.column.name]: null });
   }
   // Prisma drops an empty condition wherever it stands, so this one stands for "true".
-  const everyRow = comparison({ ...table.deny, keys: [] }, "notIn");
+  const everyRow = comparison({ ...deny, keys: [] }, "notIn");
   if (table.all) return { OR: [everyRow] };
   if (table.top) parentAllows.push({ AND: [...nearerAreNull, everyRow] });
   const isAllowed = comparison(table.allow, "in");
-  const inherits = { AND: [...isNotPrivate, { OR: parentAllows }, comparison(table.deny, "notIn")] };
+  const inherits = { AND: [...isNotPrivate, { OR: parentAllows }, comparison(deny, "notIn")] };
   return { OR: parentAllows.length === 0 ? [isAllowed] : [isAllowed, inherits] };
 }
 
@@ -68,6 +80,12 @@ function comparison(list: List<PrismaField>, operator: "in" | "notIn"): object {
 function keyTypeOf(field: PrismaField): KeyType {
   switch (field.typeName) {
     case "String":
+      throw invalidArgument(
+        "fields",
+        `must have \`${field.name}\` in \`uuidField\` or \`caseSensitiveField\`. If its column ignores case, as MySQL's ` +
+          "columns do by default, call `sqlFilter`",
+      );
+    case "CaseSensitiveString":
       return "text";
     case "Uuid":
       return "uuid";
@@ -79,12 +97,16 @@ function keyTypeOf(field: PrismaField): KeyType {
   }
 }
 
-function valuesOf(list: List<PrismaField>): (string | number | bigint)[] {
-  const keys = storedKeys(list, keyTypeOf(list.column));
-  if (list.column.typeName === "BigInt") return keys.map(BigInt);
-  if (list.column.typeName !== "Int") return keys;
-  // A number would round such a key, and so name another row.
-  const inexact = keys.find((key) => !Number.isSafeInteger(Number(key)));
-  if (list.hides && inexact !== undefined) throw misfitError(inexact, "Int");
-  return keys.map(Number).filter(Number.isSafeInteger);
+function canHold(field: PrismaField, key: string): boolean {
+  // A number would round a larger key, and so name another row.
+  if (field.typeName === "Int") return Number.isSafeInteger(Number(key));
+  return field.typeName !== "BigInt" || (BigInt(key) >= -(2n ** 63n) && BigInt(key) < 2n ** 64n);
+}
+
+function valuesOf({ column, keys }: List<PrismaField>): (string | number | bigint)[] {
+  requireUsualSpelling(keys, keyTypeOf(column));
+  const values = fitting(keys, keyTypeOf(column)).filter((key) => canHold(column, key));
+  refusePadding(values);
+  if (column.typeName === "BigInt") return values.map(BigInt);
+  return column.typeName === "Int" ? values.map(Number) : values;
 }

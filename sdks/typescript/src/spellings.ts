@@ -1,8 +1,8 @@
 // A column of UUIDs or integers doesn't keep the spelling of a key: `007` comes back as `7`.
 
 const UUID_DIGITS = /^([0-9a-f]{8})([0-9a-f]{4})([0-9a-f]{4})([0-9a-f]{4})([0-9a-f]{12})$/;
-const PREFIXED_INTEGER = /^[a-z][a-z_:-]*[0-9]+$/i;
-const PREFIXED_UUID = /^[a-z][a-z_:-]*[0-9a-f]{8}(-?[0-9a-f]{4}){3}-?[0-9a-f]{12}$/i;
+// A numeric column may print a value like this, such as `7`, `00007` or `7.50`.
+const NUMBER = /^-?[0-9]+(\.[0-9]+)?$/;
 
 /** Returns the key as a database prints it if it is a UUID, and if it is an integer. */
 export function printedForms(key: string): string[] {
@@ -15,14 +15,21 @@ export type KeyType = "text" | "bigint" | "uuid";
 /** Returns the key as a column of this type prints it, or `undefined` if the key is no value of the type. */
 export function printedAs(key: string, type: KeyType): string | undefined {
   if (type === "text") return key;
-  if (type === "uuid") return asUuid(key);
-  const integer = asInteger(key);
-  return integer !== undefined && BigInt.asIntN(64, BigInt(integer)) === BigInt(integer) ? integer : undefined;
+  return type === "uuid" ? asUuid(key) : asInteger(key);
 }
 
-/** Whether the key is a value of this type with a word in front, such as `doc-7`. */
-export function isPrefixedValue(key: string, type: KeyType): boolean {
-  return (type === "uuid" ? PREFIXED_UUID : PREFIXED_INTEGER).test(key);
+/** Leaves out the keys that no row can have, such as the folder `acme` beside a column of integers. */
+export function fitting(keys: readonly string[], type: KeyType): string[] {
+  return keys.filter((key) => printedAs(key, type) === key);
+}
+
+export function numbersAmong(keys: readonly string[]): string[] {
+  return keys.filter((key) => NUMBER.test(key));
+}
+
+/** Whether the key is a signed integer of 64 bits, spelled as a database prints it. */
+export function isInt64(key: string): boolean {
+  return asInteger(key) === key && BigInt.asIntN(64, BigInt(key)) === BigInt(key);
 }
 
 function asUuid(key: string): string | undefined {

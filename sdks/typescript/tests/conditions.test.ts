@@ -5,22 +5,24 @@ import { readFile } from "node:fs/promises";
 import { createRequire } from "node:module";
 import { join } from "node:path";
 import { after, test } from "node:test";
+import { integer, pgTable } from "drizzle-orm/pg-core";
+import { drizzleFilter } from "../src/drizzle.js";
 import { Filter, type KeyType, type SqlOptions, sqlFilter } from "../src/index.js";
-import { prismaFilter } from "../src/prisma.js";
+import { caseSensitiveField, prismaFilter } from "../src/prisma.js";
 import { openServers } from "./servers.js";
 import type { Prisma } from "./tasks.js";
 import { PEERS_FOLDER, SDK_FOLDER } from "./world.js";
 
 interface Case {
   name: string;
-  id_type: KeyType | null;
+  id_type: KeyType;
   private: boolean;
   all: boolean;
   top: boolean;
   allow: string[];
   allow_up_to: number;
   deny: string[];
-  parents: { type: string; key_type: KeyType | null; keys: string[] }[];
+  parents: { type: string; key_type: KeyType; keys: string[] }[];
   conditions: Record<SqlOptions["dialect"], { sql: string[]; parameters?: string[] }>;
 }
 
@@ -35,6 +37,7 @@ function filterOf(members: Partial<Omit<Filter, "selects">>): Filter {
   return new Filter({ ...nothing, complete: true, policyVersion: 1, validUntil: undefined, ...members });
 }
 
+const TEXTS = { id: "id", idType: "text", folder: "folder", keyTypes: { folder: "text" }, private: null } as const;
 const numbersUpTo = (last: number) => Array.from({ length: last }, (_, place) => String(place + 1));
 
 /** The shared cases write each parameter as a question mark. */
@@ -52,9 +55,9 @@ for (const shared of CASES) {
     const columns = {
       id: "id",
       parents: Object.fromEntries(shared.parents.map((it) => [it.type, `${it.type}_id`])),
-      keyTypes: Object.fromEntries(shared.parents.flatMap((it) => (it.key_type ? [[it.type, it.key_type]] : []))),
-      ...(shared.id_type !== null && { idType: shared.id_type }),
-      ...(shared.private && { private: "is_private" }),
+      keyTypes: Object.fromEntries(shared.parents.map((it) => [it.type, it.key_type])),
+      idType: shared.id_type,
+      private: shared.private ? "is_private" : null,
     };
     for (const [dialect, expected] of Object.entries(shared.conditions)) {
       const condition = withQuestionMarks(sqlFilter(filter, { dialect, ...columns } as SqlOptions));
@@ -65,7 +68,7 @@ for (const shared of CASES) {
 }
 
 test("on PostgreSQL, the number of parameters does not depend on the filter", () => {
-  const options = { dialect: "postgresql", id: "id", folder: "folder" } as const;
+  const options = { dialect: "postgresql", ...TEXTS } as const;
   for (const filter of [filterOf({}), filterOf({ all: true }), filterOf({ allow: ["a"], parents: ["f"] })]) {
     assert.equal(sqlFilter(filter, options).values.length, 3);
   }
@@ -78,8 +81,7 @@ test("the collation of a column does not count", async () => {
   for (const server of servers) {
     await server.query(`CREATE TEMPORARY TABLE caseless (id ${server.caselessText}, folder ${server.caselessText})`);
     await server.query(`INSERT INTO caseless VALUES ${inAcme}, ${elsewhere}`);
-    const columns = { id: "id", idType: "text", folder: "folder", keyTypes: { folder: "text" } } as const;
-    const rows = await server.select("caseless", filter, columns);
+    const rows = await server.select("caseless", filter, TEXTS);
     assert.deepEqual(rows.map((row) => row.id).sort(), ["Memo", "ours", "plan"], server.name);
   }
 });
@@ -95,14 +97,39 @@ test("an exception hides a UUID with and without hyphens", async () => {
   }
 });
 
-test("MySQL needs the type of each column, and no other type is known", () => {
-  const columns = { id: "`d`.id", idType: "text", folder: "folder" } as const;
-  assert.throws(() => sqlFilter(filterOf({}), { dialect: "mysql", ...columns }), /needs the type of each column/);
-  const misspelled = { dialect: "sqlite", ...columns, idType: "integer" as never } as const;
-  assert.throws(() => sqlFilter(filterOf({}), misspelled), { field: "idType" });
-  assert.throws(() => sqlFilter(filterOf({}), { dialect: "sqlite", ...columns, private: "1 OR 1" }), {
-    field: "private",
-  });
+test("plain SQL needs the type of each column, and no other type is known", () => {
+  for (const dialect of ["postgresql", "sqlite", "mysql"] as const) {
+    // @ts-expect-error -- the id has no type
+    assert.throws(() => sqlFilter(filterOf({}), { dialect, id: "`d`.id" }), { field: "idType" });
+    assert.throws(() => sqlFilter(filterOf({}), { dialect, ...TEXTS, keyTypes: {} }), { field: "keyTypes" });
+    assert.throws(() => sqlFilter(filterOf({}), { dialect, ...TEXTS, idType: "integer" as never }), {
+      field: "idType",
+    });
+  }
+});
+
+test("a list with a parent says which rows are private", () => {
+  const docs = pgTable("docs", { id: integer(), folder: integer() });
+  const field = { name: "id", typeName: "Int" };
+  const plain = { dialect: "sqlite", id: "id", idType: "text", keyTypes: { folder: "text" } } as const;
+  for (const call of [
+    // @ts-expect-error -- `private` is missing
+    () => sqlFilter(filterOf({}), { ...plain, folder: "folder" }),
+    // @ts-expect-error -- `private` is missing
+    () => drizzleFilter(filterOf({}), { id: docs.id, parents: { folder: docs.folder } }),
+    // @ts-expect-error -- `private` is missing
+    () => prismaFilter(filterOf({}), { id: field, folder: field }),
+    () => sqlFilter(filterOf({}), { ...plain, folder: "folder", private: "1 OR 1" }),
+  ]) {
+    assert.throws(call, { field: "private" });
+  }
+});
+
+test("Prisma needs to be told how a String is compared, and refuses a padded key", () => {
+  const id = { name: "id", typeName: "String" };
+  assert.throws(() => prismaFilter(filterOf({}), { id }), { field: "fields" });
+  const padded = filterOf({ top: true, deny: ["A-41    "] });
+  assert.throws(() => prismaFilter(padded, { id: caseSensitiveField(id) }), { field: "filter" });
 });
 
 test("on SQLite, Prisma takes 900 ids and fails with 1,100", async (t) => {
@@ -117,7 +144,7 @@ test("on SQLite, Prisma takes 900 ids and fails with 1,100", async (t) => {
   function tasksIn(projectCount: number): Promise<{ id: number }[]> {
     const filter = filterOf({ containerParents: { project: numbersUpTo(projectCount) }, deny: ["2"] });
     const { id, projectId } = prisma.task.fields;
-    const where = prismaFilter(filter, { id, parents: { project: projectId } });
+    const where = prismaFilter(filter, { id, parents: { project: projectId }, private: null });
     return prisma.task.findMany({ where, select: { id: true } });
   }
   assert.deepEqual(await tasksIn(900), [{ id: 1 }]);

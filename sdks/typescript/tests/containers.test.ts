@@ -118,12 +118,15 @@ test("Prisma lists UUIDs beside keys that are none", async () => {
   await table.fillDocs([1, 2, 3].map((n) => ({ id: key(n), folderId: key(n < 3 ? 8 : 9) })));
   const lists = {
     parents: ["docs", "acme", key(8)],
-    allow: ["readme", key(3).toUpperCase()],
+    allow: ["readme"],
     applicationFolder: "docs",
   };
-  const deny = ["draft", key(2).toUpperCase()];
+  const deny = ["docs", key(2).toUpperCase()];
   assert.deepEqual(await table.selectDocs(filterOf({ ...lists, deny })), [key(1)]);
-  await assert.rejects(table.selectDocs(filterOf({ ...lists, deny: [`doc-${key(1)}`] })), /does not fit its column/);
+  await assert.rejects(table.selectDocs(filterOf({ allow: [key(3).toUpperCase()] })), { field: "filter" });
+  for (const misfit of [`doc-${key(1)}`, "draft"]) {
+    await assert.rejects(table.selectDocs(filterOf({ ...lists, deny: [misfit] })), /does not fit its column/);
+  }
 });
 
 test("a filter that does not fit the table is an error", async () => {

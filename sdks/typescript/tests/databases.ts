@@ -11,7 +11,9 @@ import pg from "pg";
 import postgres from "postgres";
 import initSqlJs from "sql.js";
 import { drizzleFilter } from "../src/drizzle.js";
-import { type Dialect, type Filter, sqlFilter } from "../src/index.js";
+import { type Filter, type KeyType, sqlFilter } from "../src/index.js";
+
+export type Dialect = "postgresql" | "sqlite";
 
 export interface Row {
   id: string;
@@ -24,7 +26,7 @@ export interface Database {
   /** Makes the table `docs` have these rows, in columns of a type. */
   fill(columnType: string, rows: Row[]): Promise<void>;
   /** Returns the ids that each adapter selects. Each joins the filter with a condition that hides every row's twin. */
-  select(filter: Filter, isNegated?: boolean): Promise<{ plain: unknown[]; drizzle: unknown[] }>;
+  select(filter: Filter, type: KeyType, isNegated?: boolean): Promise<{ plain: unknown[]; drizzle: unknown[] }>;
   close(): Promise<void> | void;
 }
 
@@ -35,6 +37,7 @@ const sqliteDocs = sqliteCore.sqliteTable("docs", {
   twin: sqliteCore.integer(),
 });
 const COLUMNS = { id: "d.id", folder: 'd."Folder"' };
+const stated = (type: KeyType) => ({ idType: type, keyTypes: { folder: type }, private: null });
 
 const createTable = (type: string) => `CREATE TEMP TABLE docs (id ${type}, "Folder" ${type}, twin integer)`;
 const withTwins = (rows: Row[]) =>
@@ -57,9 +60,17 @@ function onPostgresql<Result extends pgCore.PgQueryResultHKT>(
         withTwins(rows),
       ]);
     },
-    async select(filter, isNegated = false) {
-      const { text, values } = sqlFilter(filter, { dialect: "postgresql", ...COLUMNS, firstParameter: 2 });
-      const condition = and(ne(pgDocs.twin, 1), negatedIf(isNegated, drizzleFilter(filter, pgDocs)));
+    async select(filter, type, isNegated = false) {
+      const { text, values } = sqlFilter(filter, {
+        dialect: "postgresql",
+        ...COLUMNS,
+        ...stated(type),
+        firstParameter: 2,
+      });
+      const condition = and(
+        ne(pgDocs.twin, 1),
+        negatedIf(isNegated, drizzleFilter(filter, { id: pgDocs.id, folder: pgDocs.folder, ...stated(type) })),
+      );
       return {
         plain: idsOf(
           await query(`SELECT id FROM docs d WHERE twin <> $1 AND ${isNegated ? "NOT" : ""} ${text}`, ["1", ...values]),
@@ -98,13 +109,16 @@ async function withSqlJs(): Promise<Database> {
       client.run(`INSERT INTO docs SELECT ${members} FROM json_each(?)`, [withTwins(rows)]);
       return Promise.resolve();
     },
-    async select(filter, isNegated = false) {
-      const { text, values } = sqlFilter(filter, { dialect: "sqlite", ...COLUMNS });
+    async select(filter, type, isNegated = false) {
+      const { text, values } = sqlFilter(filter, { dialect: "sqlite", ...COLUMNS, ...stated(type) });
       const [result] = client.exec(`SELECT id FROM docs d WHERE twin <> ? AND ${isNegated ? "NOT" : ""} ${text}`, [
         1,
         ...values,
       ]);
-      const condition = and(ne(sqliteDocs.twin, 1), negatedIf(isNegated, drizzleFilter(filter, sqliteDocs)));
+      const condition = and(
+        ne(sqliteDocs.twin, 1),
+        negatedIf(isNegated, drizzleFilter(filter, { id: sqliteDocs.id, folder: sqliteDocs.folder, ...stated(type) })),
+      );
       const rows = await onSqlJs(client).select({ id: sqliteDocs.id }).from(sqliteDocs).where(condition);
       return { plain: result?.values.flat() ?? [], drizzle: idsOf(rows) };
     },

@@ -2,12 +2,15 @@ import assert from "node:assert/strict";
 import { after, test } from "node:test";
 import { singlestoreTable, text } from "drizzle-orm/singlestore-core";
 import { drizzleFilter } from "../src/drizzle.js";
-import { type Change, Charter, type Dialect, Filter, InvalidError, sqlFilter } from "../src/index.js";
-import { openDatabases, type Row } from "./databases.js";
+import { type Change, Charter, Filter, InvalidError, type KeyType, sqlFilter } from "../src/index.js";
+import { type Dialect, openDatabases, type Row } from "./databases.js";
 import { startServer } from "./world.js";
 
 const READ = "docs.doc.read";
-const TEXT = { postgresql: "text", sqlite: "text COLLATE NOCASE" };
+type Types = Partial<Record<Dialect, string>> & { stated: KeyType };
+const TEXT: Types = { stated: "text", postgresql: "text", sqlite: "text COLLATE NOCASE" };
+const INTEGERS: Types = { stated: "bigint", postgresql: "integer", sqlite: "integer" };
+const UUIDS: Types = { stated: "uuid", postgresql: "uuid", sqlite: "text" };
 
 const databases = await openDatabases();
 after(async () => {
@@ -19,24 +22,19 @@ function filterOf(members: Partial<Omit<Filter, "selects">>): Filter {
   return new Filter({ ...nothing, complete: true, policyVersion: 1, validUntil: undefined, ...members });
 }
 
-async function assertSelects(filter: Filter, rows: Row[], ids: string[], types: Record<Dialect, string> = TEXT) {
+async function assertSelects(filter: Filter, rows: Row[], ids: string[], types = TEXT) {
   const expected = ids.toSorted();
   const inMemory = rows.filter((row) => filter.selects(row.id, row.folder)).map((row) => row.id);
   assert.deepEqual(inMemory.sort(), expected);
   await assertDatabasesSelect(filter, rows, expected, types);
 }
 
-async function assertDatabasesSelect(
-  filter: Filter,
-  rows: Row[],
-  expected: string[],
-  types: Partial<Record<Dialect, string>>,
-) {
+async function assertDatabasesSelect(filter: Filter, rows: Row[], expected: string[], types: Types) {
   for (const database of databases) {
     const type = types[database.dialect];
     if (type === undefined) continue;
     await database.fill(type, rows);
-    for (const [adapter, selected] of Object.entries(await database.select(filter))) {
+    for (const [adapter, selected] of Object.entries(await database.select(filter, types.stated))) {
       assert.deepEqual(selected.map(String).sort(), expected, `${adapter} on ${database.name}`);
     }
   }
@@ -97,7 +95,10 @@ test("a negation selects a refused row without a folder", async () => {
       { id: "a", folder: "f" },
       { id: "b", folder: null },
     ]);
-    assert.deepEqual(await database.select(filterOf({ parents: ["f"] }), true), { plain: ["b"], drizzle: ["b"] });
+    assert.deepEqual(await database.select(filterOf({ parents: ["f"] }), "text", true), {
+      plain: ["b"],
+      drizzle: ["b"],
+    });
   }
 });
 
@@ -115,8 +116,8 @@ test("each list may have more ids than a driver takes as parameters", async () =
 
 test("columns may be numbers or UUIDs, beside keys that no row can have", async () => {
   const keyTypes = [
-    { types: { postgresql: "bigint", sqlite: "integer" }, key: (n: number) => `${n}` },
-    { types: { postgresql: "uuid", sqlite: "text" }, key: (n: number) => `abcdef00-0000-4000-8000-00000000000${n}` },
+    { types: INTEGERS, key: (n: number) => `${n}` },
+    { types: UUIDS, key: (n: number) => `abcdef00-0000-4000-8000-00000000000${n}` },
   ];
   for (const { types, key } of keyTypes) {
     const rows = [1, 2, 3, 4].map((n) => ({ id: key(n), folder: key(n < 3 ? 8 : 9) }));
@@ -124,7 +125,7 @@ test("columns may be numbers or UUIDs, beside keys that no row can have", async 
     const filter = filterOf({
       parents: [key(8), `0${key(9)}`, `team-${key(9)}`, ...strangers],
       allow: [key(3), `0${key(4)}`, `doc-${key(4)}`, ...strangers],
-      deny: [key(2), ...strangers],
+      deny: [key(2)],
     });
     await assertSelects(filter, rows, [key(1), key(3)], types);
   }
@@ -150,20 +151,19 @@ test("integer columns are listed below a customer with a name", async (t) => {
     { id: "1", folder: "17" },
     { id: "2", folder: "18" },
   ];
-  await assertSelects(filter, rows, ["1"], { postgresql: "integer", sqlite: "integer" });
+  await assertSelects(filter, rows, ["1"], INTEGERS);
 });
 
 const inNoFolder = (ids: string[]) => ids.map((id) => ({ id, folder: null }));
 
-test("an exception with a prefix fails the query", async () => {
-  const uuid = "abcdef00-0000-4000-8000-000000000001";
+test("an exception that the column can't hold is an error", async () => {
+  const keyByType = { bigint: "7", uuid: "abcdef00-0000-4000-8000-000000000001" };
   for (const database of databases) {
-    const keyByType = database.dialect === "sqlite" ? { integer: "7" } : { integer: "7", uuid };
-    for (const [type, key] of Object.entries<string>(keyByType)) {
-      await database.fill(type, [{ id: key, folder: key }]);
-      for (const prefix of ["doc-", "my_doc:", "T"]) {
-        const filter = filterOf({ parents: [key], deny: [prefix + key] });
-        await assert.rejects(database.select(filter), /does not fit its column.*private row.*database prints it/);
+    for (const type of ["bigint", "uuid"] as const) {
+      const key = keyByType[type];
+      for (const denied of [`doc-${key}`, `my_doc:${key}`, `T${key}`, "salaries"]) {
+        const filter = filterOf({ parents: [key], deny: [denied] });
+        await assert.rejects(database.select(filter, type), /does not fit its column.*private row.*database prints it/);
       }
     }
   }
@@ -172,7 +172,7 @@ test("an exception with a prefix fails the query", async () => {
 test("an exception hides its row, however its number is spelled", async () => {
   const rows = inNoFolder(["0", "7", "8", "10", "31", "-5", "1000"]);
   const deny = ["007", "+010", "0x1F", "-05", "1e3"];
-  await assertSelects(filterOf({ top: true, deny }), rows, ["0", "8"], { postgresql: "bigint", sqlite: "integer" });
+  await assertSelects(filterOf({ top: true, deny }), rows, ["0", "8"], INTEGERS);
   const long = filterOf({ top: true, deny: ["09007199254740993"] });
   assert.deepEqual([long.selects(9007199254740992n, null), long.selects(9007199254740993n, null)], [true, false]);
 });
@@ -180,7 +180,7 @@ test("an exception hides its row, however its number is spelled", async () => {
 test("an exception hides its row, however its UUID is spelled", async () => {
   const key = (n: number) => `abcdef00-0000-4000-8000-00000000000${n}`;
   const filter = filterOf({ top: true, deny: [key(1).toUpperCase(), key(2).replaceAll("-", ""), `{${key(3)}}`] });
-  await assertDatabasesSelect(filter, inNoFolder([1, 2, 3, 4].map(key)), [key(4)], { postgresql: "uuid" });
+  await assertDatabasesSelect(filter, inNoFolder([1, 2, 3, 4].map(key)), [key(4)], UUIDS);
   assert.equal(filter.selects(key(1), null), false);
 });
 
@@ -195,17 +195,30 @@ test("a text column keeps spellings apart", async () => {
 test("an id column of another type fails the query", async () => {
   for (const database of databases) {
     await database.fill({ postgresql: "numeric(5, 2)", sqlite: "real" }[database.dialect], inNoFolder(["7"]));
-    await assert.rejects(database.select(filterOf({ top: true, deny: ["7"] })), /must be text, an integer or a UUID/);
+    await assert.rejects(
+      database.select(filterOf({ top: true, deny: ["7"] }), "bigint"),
+      /does not have its stated type/,
+    );
   }
 });
 
 test("what is no filter, column or key is refused", () => {
-  const options = { dialect: "sqlite", id: "id", folder: "folder" } as const;
+  const options = {
+    dialect: "sqlite",
+    id: "id",
+    idType: "text",
+    folder: "folder",
+    keyTypes: { folder: "text" },
+    private: null,
+  } as const;
   const filter = filterOf({ parents: ["f"] });
   const onAnother = singlestoreTable("docs", { id: text(), folder: text() });
   assert.throws(() => sqlFilter(Promise.resolve(filter) as never, options), { field: "filter" });
   assert.throws(() => sqlFilter(filter, { ...options, id: "id OR 1" }), { field: "id" });
   assert.throws(() => sqlFilter(filter, { ...options, dialect: "oracle" as never }), { field: "dialect" });
-  assert.throws(() => drizzleFilter(filter, onAnother), InvalidError);
+  assert.throws(
+    () => drizzleFilter(filter, { id: onAnother.id, folder: onAnother.folder, private: null }),
+    InvalidError,
+  );
   assert.throws(() => filter.selects(undefined as never, "f"), InvalidError);
 });

@@ -4,18 +4,20 @@ import assert from "node:assert/strict";
 import mysql from "mysql2/promise";
 import pg from "pg";
 import initSqlJs from "sql.js";
-import { type Filter, type MysqlOptions, sqlFilter } from "../src/index.js";
+import { type Dialect, type Filter, sqlFilter, type SqlOptions } from "../src/index.js";
 
 type Row = Record<string, unknown>;
+type WithoutDialect<Options> = Options extends unknown ? Omit<Options, "dialect"> : never;
 type Query = (text: string, values?: string[]) => Promise<Row[]>;
 
 export interface Server {
   name: string;
+  dialect: Dialect;
   /** The type of a column of text that ignores case. */
   caselessText: string;
   query: Query;
   /** Returns the ids of the rows that a filter selects, in their order. */
-  select: (table: string, filter: Filter, columns: Omit<MysqlOptions, "dialect">) => Promise<Row[]>;
+  select: (table: string, filter: Filter, columns: WithoutDialect<SqlOptions>) => Promise<Row[]>;
   close: () => Promise<void> | void;
 }
 
@@ -25,12 +27,12 @@ export function urlOf(server: "POSTGRES" | "MYSQL" | "MARIADB"): string {
   return url;
 }
 
-function selecting(dialect: "postgresql" | "sqlite" | "mysql", query: Query): Pick<Server, "query" | "select"> {
+function selecting(dialect: Dialect, query: Query): Pick<Server, "dialect" | "query" | "select"> {
   const select: Server["select"] = (table, filter, columns) => {
     const { text, values } = sqlFilter(filter, { dialect, ...columns });
     return query(`SELECT id FROM ${table} WHERE ${text} ORDER BY id`, values);
   };
-  return { query, select };
+  return { dialect, query, select };
 }
 
 async function openPostgresql(): Promise<Server> {

@@ -9,10 +9,9 @@ import { drizzle } from "drizzle-orm/node-postgres";
 import { bigint, boolean, integer, type PgColumn, pgTable, text } from "drizzle-orm/pg-core";
 import mysql from "mysql2/promise";
 import pg from "pg";
-import initSqlJs from "sql.js";
 import { drizzleFilter } from "../src/drizzle.js";
-import { type Filter, type ObjectKey, sqlFilter } from "../src/index.js";
-import { type PrismaField, prismaFilter, uuidField } from "../src/prisma.js";
+import type { Filter, ObjectKey } from "../src/index.js";
+import { caseSensitiveField, type PrismaField, prismaFilter, uuidField } from "../src/prisma.js";
 import type { Columns } from "../src/table.js";
 import { openServers, urlOf } from "./servers.js";
 import { PEERS_FOLDER } from "./world.js";
@@ -98,16 +97,14 @@ async function openOnPostgresql(): Promise<Copy & { prisma: Prisma }> {
   await client.query("CREATE TABLE docs (id uuid, folder_id uuid)");
   const prisma = openPrisma(urlOf("POSTGRES"), schema);
   const adapters: Record<string, Adapter> = {
-    async postgresql(filter, types) {
-      const { text, values } = sqlFilter(filter, { dialect: "postgresql", ...columnsOf(NAMES, types) });
-      return (await client.query<Task>(`SELECT id FROM tasks WHERE ${text} ORDER BY id`, values)).rows;
-    },
     drizzle(filter, types) {
       const condition = drizzleFilter(filter, columnsOf<PgColumn>(tasks, types));
       return drizzle(client).select().from(tasks).where(condition).orderBy(tasks.id);
     },
     prisma(filter, types) {
-      const condition = prismaFilter(filter, columnsOf(prisma.privateTask.fields, types));
+      const { fields } = prisma.privateTask;
+      const stated = { ...fields, folderId: caseSensitiveField(fields.folderId) };
+      const condition = prismaFilter(filter, columnsOf(stated, types));
       return prisma.privateTask.findMany({ where: { AND: [{ id: { gt: 0 } }, condition] }, orderBy: { id: "asc" } });
     },
   };
@@ -117,16 +114,6 @@ async function openOnPostgresql(): Promise<Copy & { prisma: Prisma }> {
     await client.end();
   }
   return { run: (statement) => client.query(statement), adapters, close, prisma };
-}
-
-async function openOnSqlite(): Promise<Copy> {
-  const client = new (await initSqlJs()).Database().run(`CREATE TABLE ${TABLE}`);
-  const sqlite: Adapter = (filter, types) => {
-    const { text, values } = sqlFilter(filter, { dialect: "sqlite", ...columnsOf(NAMES, types) });
-    const [result] = client.exec(`SELECT id FROM tasks WHERE ${text} ORDER BY id`, values);
-    return Promise.resolve(result?.values.map(([id]) => ({ id: Number(id) })) ?? []);
-  };
-  return { run: (statement) => client.run(statement), adapters: { sqlite }, close: () => client.close() };
 }
 
 async function openOnMysql(name: "MYSQL" | "MARIADB"): Promise<Copy> {
@@ -140,7 +127,7 @@ async function openOnMysql(name: "MYSQL" | "MARIADB"): Promise<Copy> {
   return { run: (statement) => client.query(statement), adapters, close: () => client.end() };
 }
 
-async function openWithStatedTypes(): Promise<Copy[]> {
+async function openForPlainSql(): Promise<Copy[]> {
   const copies: Copy[] = [];
   for (const { name, query, select, close } of await openServers()) {
     await query(`CREATE TEMPORARY TABLE ${TABLE}`);
@@ -148,7 +135,7 @@ async function openWithStatedTypes(): Promise<Copy[]> {
       const rows = await select("tasks", filter, { ...columnsOf(NAMES, types), ...TYPES });
       return rows.map((row) => ({ id: Number(row.id) }));
     };
-    copies.push({ run: query, adapters: { [`stated types on ${name}`]: adapter }, close });
+    copies.push({ run: query, adapters: { [`plain SQL on ${name}`]: adapter }, close });
   }
   return copies;
 }
@@ -156,8 +143,8 @@ async function openWithStatedTypes(): Promise<Copy[]> {
 export async function openTasks() {
   const onPostgresql = await openOnPostgresql();
   const { prisma } = onPostgresql;
-  const copies = [onPostgresql, await openOnSqlite(), await openOnMysql("MYSQL"), await openOnMysql("MARIADB")];
-  copies.push(...(await openWithStatedTypes()));
+  const copies = [onPostgresql, await openOnMysql("MYSQL"), await openOnMysql("MARIADB")];
+  copies.push(...(await openForPlainSql()));
   const adapters = Object.fromEntries(copies.flatMap((copy) => Object.entries(copy.adapters)));
 
   async function fill(rows: Task[]): Promise<void> {
@@ -175,7 +162,7 @@ export async function openTasks() {
 
   async function selectDocs(filter: Filter): Promise<string[]> {
     const { id, folderId } = prisma.doc.fields;
-    const where = prismaFilter(filter, { id: uuidField(id), folder: uuidField(folderId) });
+    const where = prismaFilter(filter, { id: uuidField(id), folder: uuidField(folderId), private: null });
     const docs = await prisma.doc.findMany({ where });
     return docs.map((doc) => doc.id);
   }

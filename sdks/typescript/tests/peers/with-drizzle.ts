@@ -20,7 +20,7 @@ const filter = new Filter({
 
 async function onPostgresql(): Promise<unknown[]> {
   const tasks = pgCore.pgTable("tasks", { id: pgCore.serial("id"), project: pgCore.integer("project") });
-  const condition = drizzleFilter(filter, { id: tasks.id, parents: { project: tasks.project } });
+  const condition = drizzleFilter(filter, { id: tasks.id, parents: { project: tasks.project }, private: null });
   const query = new pgCore.QueryBuilder().select({ id: tasks.id }).from(tasks).where(condition).toSQL();
   const client = new Client(process.env.CHARTER_TEST_POSTGRES_URL);
   await client.connect();
@@ -33,7 +33,7 @@ async function onPostgresql(): Promise<unknown[]> {
 async function onSqlite(): Promise<unknown[]> {
   const columns = { id: sqliteCore.integer("id"), project: sqliteCore.integer("project") };
   const tasks = sqliteCore.sqliteTable("tasks", columns);
-  const condition = drizzleFilter(filter, { id: tasks.id, parents: { project: tasks.project } });
+  const condition = drizzleFilter(filter, { id: tasks.id, parents: { project: tasks.project }, private: null });
   const query = new sqliteCore.QueryBuilder().select({ id: tasks.id }).from(tasks).where(condition).toSQL();
   const database = new (await initSqlJs()).Database().run(TABLE);
   return database.exec(query.sql, query.params.map(String)).flatMap((result) => result.values.flat());

@@ -11,7 +11,9 @@ export async function countTasks(charter: Charter<"tracker.task.read">, prisma: 
   await charter.can("ann", "tracker.task.raed", "task:1");
   const filter = await charter.filter("ann", "tracker.task.read", "task", { parentTypes: ["project"] });
   const { id, projectId } = prisma.task.fields;
-  const readable = prismaFilter(filter, { id, parents: { project: projectId } });
+  // @ts-expect-error -- a table with a parent says which rows are private
+  prismaFilter(filter, { id, parents: { project: projectId } });
+  const readable = prismaFilter(filter, { id, parents: { project: projectId }, private: null });
   await prisma.task.findMany({ where: readable });
   return await prisma.task.count({ where: { AND: [{ id: { gt: 0 } }, readable] } });
 }
