@@ -1,8 +1,12 @@
 package charter
 
-import "regexp"
+import (
+	"fmt"
+	"regexp"
+)
 
-// Columns names the columns of a table, such as `docs.id` or `d."FolderId"`. A table without a parent has only ID.
+// Columns names the columns of a table, such as `docs.id` or `d."FolderId"`. A table without a parent needs only ID and
+// IDType.
 type Columns struct {
 	ID string
 	// Folder has the id of the row's folder, if rows lie only in folders.
@@ -11,13 +15,17 @@ type Columns struct {
 	Parents []ParentColumn
 	// RootedAt is optional. It is the folder in which the rows without a parent lie, such as "docs".
 	RootedAt string
-	// Private is optional. It is a boolean column, and a row in which it is true gets nothing from its parent.
+	// Private is a boolean column, and a row in which it is true gets nothing from its parent. A table with a parent's
+	// column needs Private, which is NoPrivateRows if the table has no private rows.
 	Private string
-	// IDType is the type of ID. MySQL needs it, and PostgreSQL needs it to use an index of integers or UUIDs.
+	// IDType is the type of ID.
 	IDType KeyType
 	// KeyTypes has the same for the parents' columns, by the type of the parent, such as "folder".
 	KeyTypes map[string]KeyType
 }
+
+// NoPrivateRows is the value of Columns.Private for a table that has no private rows.
+const NoPrivateRows = "-"
 
 // KeyType is the type of a column with keys.
 type KeyType string
@@ -27,9 +35,6 @@ const (
 	Text    KeyType = "text"
 	Integer KeyType = "bigint"
 	UUID    KeyType = "uuid"
-
-	// Only the database knows the type of such a column.
-	unstated KeyType = ""
 )
 
 // printed returns the key as a column of this type prints it, or "" if the key is no value of the type.
@@ -62,6 +67,8 @@ func (c Columns) parents() []ParentColumn {
 	return c.Parents
 }
 
+func (c Columns) hasPrivate() bool { return c.Private != "" && c.Private != NoPrivateRows }
+
 // check refuses columns that don't fit the filter, because the query would select the wrong rows.
 func (c Columns) check(filter *Filter) error {
 	if c.Folder != "" && len(c.Parents) > 0 {
@@ -88,7 +95,11 @@ func (c Columns) check(filter *Filter) error {
 			return err
 		}
 	}
-	if c.Private != "" {
+	if c.Private == "" && len(c.parents()) > 0 {
+		return invalidArgument("columns", "must have the column that marks private rows in Private, or NoPrivateRows "+
+			"if the table has none")
+	}
+	if c.hasPrivate() {
 		if err := checkColumnName(c.Private); err != nil {
 			return err
 		}
@@ -96,26 +107,22 @@ func (c Columns) check(filter *Filter) error {
 	return checkColumnName(c.ID)
 }
 
-// firstMisfit returns a denied key that may be meant for a row, although an id column of this type can't hold it and so
-// can't hide that row. That is a value with a prefix, such as `doc-7`. It is also any other key, such as `readme`,
-// unless the columns have Folder: there, programs rely on such a key being left out.
-func (c Columns) firstMisfit(filter *Filter, idType KeyType) (key string, isFound bool) {
-	isStrict := c.Folder == ""
-	prefixed := prefixedInteger
-	if idType == UUID {
-		prefixed = prefixedUUID
-	}
+// exceptions returns the denied keys as the id's column prints them. `007` denies the row 7, in case it was meant for
+// that row.
+func (c Columns) exceptions(filter *Filter) (keys []string, err error) {
 	// These folders are no rows of the application's database, so no column needs to hold their keys.
 	roots := setOf([]string{filter.ApplicationFolder, c.RootedAt})
 	for _, key := range filter.Deny {
-		if idType.printed(key) != "" || roots[key] {
-			continue
-		}
-		if isStrict || prefixed.MatchString(key) {
-			return key, true
+		if printed := c.IDType.printed(key); printed != "" {
+			keys = append(keys, printed)
+		} else if !roots[key] {
+			const fault = "denies the row `%s`, which does not fit its column of the type %s. The list could show a " +
+				"private row. Tell Charter each id as the database prints it, and delete an object that is no row of " +
+				"this table, or give it another type"
+			return nil, invalidArgument("filter", fmt.Sprintf(fault, key, c.IDType))
 		}
 	}
-	return "", false
+	return keys, nil
 }
 
 func checkColumnName(name string) error {

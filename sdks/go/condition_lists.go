@@ -5,94 +5,108 @@ import (
 	"strings"
 )
 
-// keyList is a list of a filter, with only the keys that its column can hold.
+// keyList is a list of a filter, with the column that it is compared with.
 type keyList struct {
 	// Allow has the place 0. The parents follow, and then Deny.
 	place   int
 	column  string
 	keyType KeyType
 	keys    []string
-	comparing
 }
 
 func newKeyList(dialect Dialect, place int, column string, keyType KeyType, keys []string) (keyList, error) {
-	syntax, isKnown := comparingByType[dialect][keyType]
-	if !isKnown {
+	if _, isKnown := syntaxes[dialect].exactForms[keyType]; !isKnown {
 		const fault = "must have the type of each column in IDType and KeyTypes: Text, Integer or UUID"
 		return keyList{}, invalidArgument("columns", fault)
 	}
-	list := keyList{place: place, column: column, keyType: keyType, comparing: syntax}
 	for _, key := range keys {
 		if strings.Contains(key, "\n") {
 			return keyList{}, invalidArgument("filter", "has a key with a line break")
 		}
-		if key != "" && keyType.printed(key) == key {
-			list.keys = append(list.keys, key)
+		if keyType == Text && dialect != SQLite && strings.HasSuffix(key, " ") {
+			return keyList{}, invalidArgument("filter", "has the key `"+key+"`, which ends with a space and so would "+
+				"miss its row in a column of the type char(n). Tell Charter each id without spaces at its end")
+		}
+		// A column of text may print a UUID in any spelling, so the row of such a key would be missing from the list.
+		if keyType == UUID && printedUUID(key) != "" && printedUUID(key) != key {
+			const remedy = "Tell Charter each UUID in lower case with hyphens"
+			return keyList{}, invalidArgument("filter", "has the key `"+key+"`. "+remedy)
 		}
 	}
-	return list, nil
-}
-
-// asPrinted lets the exception `007` hide the row 7, in case it was meant for that row.
-func asPrinted(keys []string, keyType KeyType) (printed []string) {
-	for _, key := range keys {
-		printed = append(printed, keyType.printed(key))
-	}
-	return printed
-}
-
-// withPrefixes returns the exceptions for an id of an unstated type. `007` hides the row 7 only in a column of
-// integers. So each key is sent once for text and once as a value, and the database picks by a prefix.
-func withPrefixes(keys []string) (prefixed []string) {
-	for _, key := range keys {
-		prefixed = append(prefixed, "text:"+key)
-		for _, form := range printedForms(key) {
-			prefixed = append(prefixed, "value:"+form)
-		}
-	}
-	return prefixed
+	return keyList{place: place, column: column, keyType: keyType, keys: keys}, nil
 }
 
 // parameter returns the keys as the text for one placeholder: a line for each key on PostgreSQL, and otherwise JSON.
 func (l keyList) parameter(dialect Dialect, isNarrowing bool) string {
-	switch {
-	case dialect == PostgreSQL:
-		return strings.Join(l.keys, "\n")
-	case dialect == MySQL && l.keyType == UUID:
-		return jsonArray(asDigits(l.keys), nil)
-	case dialect == MySQL:
-		return jsonArray(l.keys, nil)
-	case l.keyType == UUID && isNarrowing:
-		return jsonArray(l.storedForms(), nil)
-	case l.keyType == UUID:
-		return jsonArray(withAndWithoutHyphens(l.keys), nil)
-	case l.keyType == Integer:
-		return jsonArray(nil, l.keys)
+	// On PostgreSQL, both parts of a condition share a parameter.
+	if dialect == PostgreSQL {
+		return strings.Join(l.soughtForms(dialect), "\n")
 	}
-	// A column without a type may hold a text key as an integer, and then doesn't convert a text.
-	var integers []string
-	for _, key := range l.keys {
-		if printedInteger(key) == key {
-			integers = append(integers, key)
+	formsOf := l.exactForms
+	if isNarrowing {
+		formsOf = l.soughtForms
+	}
+	var values []string
+	for _, form := range formsOf(dialect) {
+		if dialect == SQLite && l.keyType == Integer && isInt64(form) {
+			values = append(values, form)
+		} else {
+			values = append(values, jsonString(form))
 		}
 	}
-	return jsonArray(l.keys, integers)
+	return "[" + strings.Join(values, ",") + "]"
 }
 
-// storedForms returns what a column of text may have for the keys. Some libraries store a UUID without hyphens.
-func (l keyList) storedForms() []string {
-	if l.keyType != UUID {
+// soughtForms returns what the narrowing part looks for. That includes keys which only a column of another type could
+// hold.
+func (l keyList) soughtForms(dialect Dialect) []string {
+	switch {
+	case l.keyType == Text:
 		return l.keys
+	case l.keyType == Integer:
+		return l.keysThat(numberPattern.MatchString)
+	case dialect == PostgreSQL:
+		return l.fitting()
 	}
-	forms := withAndWithoutHyphens(l.keys)
-	for _, form := range withAndWithoutHyphens(l.keys) {
+	// A column of text may have a UUID without hyphens, or in upper case.
+	uuids := l.fitting()
+	digits := asDigits(uuids)
+	forms := append(append([]string{}, l.keys...), digits...)
+	for _, form := range append(uuids, digits...) {
 		forms = append(forms, strings.ToUpper(form))
 	}
 	return forms
 }
 
-func withAndWithoutHyphens(uuids []string) []string {
-	return append(append([]string{}, uuids...), asDigits(uuids)...)
+func (l keyList) exactForms(dialect Dialect) []string {
+	forms := l.fitting()
+	switch {
+	case l.keyType != UUID:
+		return forms
+	case dialect == MySQL:
+		return asDigits(forms)
+	}
+	return append(forms, asDigits(forms)...)
+}
+
+// fitting leaves out the keys that no row can have, such as the folder `acme` beside a column of integers.
+func (l keyList) fitting() []string {
+	return l.keysThat(func(key string) bool { return key != "" && l.keyType.printed(key) == key })
+}
+
+// needsNumeric says whether the list has a number for which PostgreSQL needs the type `numeric`.
+func (l keyList) needsNumeric() bool {
+	isNumeric := func(key string) bool { return numberPattern.MatchString(key) && !isInt64(key) }
+	return l.keyType == Integer && len(l.keysThat(isNumeric)) > 0
+}
+
+func (l keyList) keysThat(matches func(key string) bool) (keys []string) {
+	for _, key := range l.keys {
+		if matches(key) {
+			keys = append(keys, key)
+		}
+	}
+	return keys
 }
 
 func asDigits(uuids []string) (digits []string) {
@@ -100,14 +114,6 @@ func asDigits(uuids []string) (digits []string) {
 		digits = append(digits, strings.ReplaceAll(uuid, "-", ""))
 	}
 	return digits
-}
-
-func jsonArray(texts, integers []string) string {
-	var values []string
-	for _, text := range texts {
-		values = append(values, jsonString(text))
-	}
-	return "[" + strings.Join(append(values, integers...), ",") + "]"
 }
 
 // The package json would also escape `<` and `&`, so the parameter would differ from that of the other SDKs.

@@ -1,118 +1,108 @@
 package charter
 
-import "strings"
+import (
+	"fmt"
+	"strings"
+)
 
 // template is SQL in which `{}` stands for a column, or for a list's parameter.
 type template string
 
 func (t template) around(sql string) string { return strings.ReplaceAll(string(t), "{}", sql) }
 
-// comparing says how a column of one type is compared with keys.
-type comparing struct {
-	// indexed is the column in a form that an index has.
-	indexed template
-	// isFound follows indexed, and finds the keys of a list by the index.
-	isFound template
-	// exact is the column in a form that equals only the key that Charter has for it, whatever its collation.
-	exact template
-	// rows is the subquery with the keys of a list.
+const (
+	wrongKeyMessage  = "a key column of a Charter filter does not have its stated type"
+	wrongFlagMessage = "the private column of a Charter filter is not a boolean"
+
+	// Every driver can bind a text. PostgreSQL splits it once, while it plans, but would parse an array in each row.
+	postgresqlTexts template = "string_to_array(CAST({} AS text), chr(10))"
+
+	sqliteNoText = "likelihood({} < '', 0.000001) OR likelihood({} >= x'', 0.000001)"
+
+	// With this mode, MySQL returns a column of the type char(n) with spaces at its end.
+	mysqlPads = "FIND_IN_SET('PAD_CHAR_TO_FULL_LENGTH', @@sql_mode) > 0"
+	// MariaDB would compare a column of decimals with a text as floating numbers, and so miss a long key.
+	mysqlDecimal template = "CAST({} AS DECIMAL(65, 10))"
+	// A column of bytes would make the result bytes too, for which MySQL refuses the collation.
+	mysqlText = "CONCAT({}, CONVERT('' USING utf8mb4)) COLLATE utf8mb4_bin"
+	// Only a number takes on this rare character set, so MySQL refuses the collation for a column of text or bytes.
+	mysqlNumber = "CONCAT({}, _geostd8'') COLLATE geostd8_bin"
+)
+
+// syntax is the SQL of a condition that differs between the databases.
+type syntax struct {
+	// exactForms has a column in the form in which it equals only the key that Charter has for it, whatever its
+	// collation.
+	exactForms map[KeyType]template
+	// rows is the subquery with the keys of a list. On PostgreSQL, it takes an array.
 	rows template
-	// hasItsType hides a row whose id no denied key could equal, such as a UUID in bytes. PostgreSQL refuses such a
-	// column.
-	hasItsType template
+	// wrongKeys are true for a value that does not have the stated type, in a column that the database does not refuse.
+	wrongKeys map[KeyType]template
+	// wrongFlag is the same for the column Private. PostgreSQL itself refuses any other type than boolean.
+	wrongFlag template
+	// otherTypes find the values that do not have the stated type by an index.
+	otherTypes map[KeyType]template
+	// refusal fails the query if `{}` is true, and is false otherwise. SQL has no expression for that, so it provokes
+	// an error that quotes the message `%s`: a text that is no number, a text that is no path, or too large a sum.
+	refusal string
 }
 
-// Every driver can bind a text. PostgreSQL splits it once, while it plans, but would parse an array in each row.
-const postgresqlTexts = "string_to_array(CAST({} AS text), chr(10))"
-
-func onPostgreSQL(array, indexed, exact template) comparing {
-	// The inner SELECT hides the length. PostgreSQL would search a very long list again for each row.
-	rows := "(SELECT unnest((SELECT " + array + ")))"
-	return comparing{indexed: indexed, isFound: "= ANY(" + array + ")", exact: exact, rows: rows}
-}
-
-func onSQLite(exact, hasItsType template) comparing {
-	const rows = "(SELECT value FROM json_each({}))"
-	return comparing{indexed: "{}", isFound: "IN " + rows, exact: exact, rows: rows, hasItsType: hasItsType}
-}
-
-func onMySQL(exact, hasItsType template) comparing {
-	const rows = "(SELECT k FROM JSON_TABLE({}, '$[*]' COLUMNS (k VARBINARY(256) PATH '$')) AS charter_keys)"
-	return comparing{indexed: "{}", isFound: "IN ({})", exact: exact, rows: rows, hasItsType: hasItsType}
-}
-
-var comparingByType = map[Dialect]map[KeyType]comparing{
-	// PostgreSQL drops a cast to the type that the column has.
+var syntaxes = map[Dialect]syntax{
 	PostgreSQL: {
-		// The collation also makes PostgreSQL refuse a column of integers that is taken for text.
-		Text:     onPostgreSQL(postgresqlTexts, "CAST({} AS text)", `CAST({} COLLATE "C" AS text)`),
-		Integer:  onPostgreSQL("CAST("+postgresqlTexts+" AS bigint[])", "{}", "{}"),
-		UUID:     onPostgreSQL("CAST("+postgresqlTexts+" AS uuid[])", "CAST({} AS uuid)", "CAST({} AS uuid)"),
-		unstated: onPostgreSQL(postgresqlTexts, "CAST({} AS text)", `CAST({} AS text) COLLATE "C"`),
+		exactForms: map[KeyType]template{
+			// The collation also makes PostgreSQL refuse a column of another type that is stated to be text.
+			Text:    `CAST({} COLLATE "C" AS text)`,
+			Integer: "CAST({} AS text)",
+			UUID:    "CAST({} AS uuid)",
+		},
+		// The inner SELECT hides the length. PostgreSQL would search a very long list again for each row.
+		rows:      "(SELECT unnest((SELECT {})))",
+		wrongKeys: map[KeyType]template{Integer: "scale({}) > 0"},
+		refusal:   "CAST(CASE WHEN {} THEN '%s' END AS integer) IS NOT NULL",
 	},
 	SQLite: {
-		Text: onSQLite("CAST({} AS text) COLLATE BINARY", "typeof({}) IN ('text', 'integer')"),
 		// The plus keeps SQLite from using an index for a long list, because it takes each list for a short one.
-		Integer:  onSQLite("+{}", "typeof({}) = 'integer'"),
-		UUID:     onSQLite("+{} COLLATE NOCASE", "typeof({}) = 'text' AND length({}) IN (32, 36)"),
-		unstated: onSQLite("CAST({} AS text) COLLATE BINARY", ""),
+		exactForms: map[KeyType]template{Text: "+{} COLLATE BINARY", Integer: "+{}", UUID: "+{} COLLATE NOCASE"},
+		rows:       "(SELECT value FROM json_each({}))",
+		wrongKeys: map[KeyType]template{
+			Text:    "typeof({}) NOT IN ('text', 'null')",
+			Integer: "typeof({}) NOT IN ('integer', 'null')",
+			UUID:    "typeof({}) NOT IN ('text', 'null') OR length(replace({}, '-', '')) <> 32",
+		},
+		wrongFlag: "+{} NOT IN (0, 1)",
+		// SQLite sorts numbers before texts, and texts before bytes.
+		otherTypes: map[KeyType]template{
+			Text:    sqliteNoText,
+			Integer: "likelihood({} >= '', 0.000001)",
+			UUID:    sqliteNoText,
+		},
+		refusal: "json_extract('[]', CASE WHEN {} THEN '%s' END) IS NOT NULL",
 	},
 	MySQL: {
-		Text: onMySQL("CAST(CONVERT({} USING utf8mb4) AS BINARY)", "CHARSET({}) <> 'binary'"),
-		// As a number, the text `7th` would equal the key 7.
-		Integer: onMySQL("CAST({} AS BINARY)", "CAST({} AS BINARY) = CAST(CAST({} AS SIGNED) AS BINARY)"),
-		UUID: onMySQL(
-			"CAST(LOWER(REPLACE(CONVERT({} USING utf8mb4), '-', '')) AS BINARY)",
-			"CHAR_LENGTH(REPLACE({}, '-', '')) = 32",
-		),
+		exactForms: map[KeyType]template{
+			Text:    "CAST(" + mysqlText + " AS BINARY)",
+			Integer: "CAST(" + mysqlNumber + " AS BINARY)",
+			UUID:    "CAST(LOWER(REPLACE(" + mysqlText + ", '-', '')) AS BINARY)",
+		},
+		rows: "(SELECT k FROM JSON_TABLE({}, '$[*]' COLUMNS (k VARBINARY(256) PATH '$')) AS charter_keys)",
+		wrongKeys: map[KeyType]template{
+			Text:    "CHARSET({}) = 'binary' OR " + mysqlPads + " AND ASCII(RIGHT({}, 1)) = 32",
+			Integer: "CAST({} AS BINARY) <> CAST(CAST({} AS DECIMAL(65)) AS BINARY)",
+			UUID:    "CHAR_LENGTH(REPLACE({}, '-', '')) <> 32",
+		},
+		wrongFlag: "HEX({}) NOT IN ('0', '1')",
+		refusal:   "LENGTH('%s') * CASE WHEN {} THEN 1 END + ~0 IS NOT NULL",
 	},
 }
 
-// inspection says how a query finds out the type of an id.
-type inspection struct {
-	typeOf template
-	// textTypes keep a key as it is written.
-	textTypes []string
-	// valueTypes are those that printedForms knows.
-	valueTypes []valueType
-	// failure fails the query with a message. SQL has no expression for that, so it misuses the message as a value.
-	failure template
+func (s syntax) refuse(fault, message string) string {
+	return template(fmt.Sprintf(s.refusal, message)).around(fault)
 }
 
-type valueType struct {
-	keyType KeyType
-	names   []string
-}
-
-var inspections = map[Dialect]inspection{
-	PostgreSQL: {
-		// COALESCE turns a domain into its base type.
-		typeOf:     "CAST(pg_typeof(COALESCE({}, NULL)) AS text)",
-		textTypes:  []string{"text", "character varying", "character", "citext"},
-		valueTypes: []valueType{{UUID, []string{"uuid"}}, {Integer, []string{"bigint", "integer", "smallint"}}},
-		failure:    "CAST(CAST({} AS integer) AS text)",
-	},
-	SQLite: {
-		typeOf:     "typeof({})",
-		textTypes:  []string{"text", "null"},
-		valueTypes: []valueType{{Integer, []string{"integer"}}},
-		failure:    "json_extract('[]', {})",
-	},
-}
-
-// prefixOf picks one of the prefixes of withPrefixes. With any other type, such as bytes, an exception could miss its
-// row.
-func (i inspection) prefixOf(id string) string {
-	const wrongType = "'the id column of a Charter filter must be text, an integer or a UUID, and not '"
-	idType := i.typeOf.around(id)
-	text := "CASE " + idType
-	for _, name := range i.textTypes {
-		text += " WHEN '" + name + "' THEN 'text:'"
+func postgresqlArray(placeholder, element string) string {
+	texts := postgresqlTexts.around(placeholder)
+	if element == "text" {
+		return texts
 	}
-	for _, candidate := range i.valueTypes {
-		for _, name := range candidate.names {
-			text += " WHEN '" + name + "' THEN 'value:'"
-		}
-	}
-	return text + " ELSE " + i.failure.around(wrongType+" || "+idType) + " END"
+	return "CAST(" + texts + " AS " + element + "[])"
 }

@@ -1,26 +1,22 @@
 package charter
 
-import (
-	"fmt"
-	"strings"
-)
+import "strings"
 
-const (
-	// With more keys, a page is found sooner by reading the table in its order, and planning the query takes too long.
-	narrowingKeysMax = 1000
-
-	misfitRemedy = "The list could show a private row. Tell Charter each id as the database prints it, and delete an " +
-		"object that is no row of this table, or give it another type"
-)
+// With more keys, a page is found sooner by reading the table in its order, and planning the query takes too long.
+const narrowingKeysMax = 1000
 
 // writer writes a filter's condition. All SDKs write the same text, which sdks/cases/conditions.json holds.
 //
 // A condition has two parts. The exact part decides about each row, but no database can use an index for it. So a
 // filter with few keys also gets a narrowing part, which compares the bare columns with the same keys and so finds the
 // user's rows by the indexes. A collation may let that part find further rows, which the exact part then refuses.
+//
+// A column may not have its stated type. The exact part fails the query at such a row, so the narrowing part must find
+// that row too.
 type writer struct {
 	filter      *Filter
 	dialect     Dialect
+	syntax      syntax
 	columns     Columns
 	top         bool
 	allow, deny keyList
@@ -33,17 +29,14 @@ func newWriter(filter *Filter, dialect Dialect, columns Columns) (*writer, error
 	if filter == nil {
 		return nil, invalidArgument("filter", "is nil: handle the error that came with it")
 	}
-	if comparingByType[dialect] == nil {
+	syntax, isKnown := syntaxes[dialect]
+	if !isKnown {
 		return nil, invalidArgument("dialect", "must be PostgreSQL, SQLite or MySQL")
 	}
 	if err := columns.check(filter); err != nil {
 		return nil, err
 	}
-	if key, isFound := columns.firstMisfit(filter, columns.IDType); isFound {
-		const cause = "denies the row `%s`, which does not fit its column of the type %s. %s"
-		return nil, invalidArgument("filter", fmt.Sprintf(cause, key, columns.IDType, misfitRemedy))
-	}
-	w := &writer{filter: filter, dialect: dialect, columns: columns, top: filter.Top}
+	w := &writer{filter: filter, dialect: dialect, syntax: syntax, columns: columns, top: filter.Top}
 	if columns.RootedAt != "" {
 		w.top = setOf(filter.Parents)[columns.RootedAt]
 	}
@@ -59,7 +52,10 @@ func newWriter(filter *Filter, dialect Dialect, columns Columns) (*writer, error
 		}
 		w.parents = append(w.parents, list)
 	}
-	exceptions := asPrinted(filter.Deny, columns.IDType)
+	exceptions, err := columns.exceptions(filter)
+	if err != nil {
+		return nil, err
+	}
 	w.deny, err = newKeyList(dialect, 1+len(w.parents), columns.ID, columns.IDType, exceptions)
 	return w, err
 }
@@ -70,29 +66,37 @@ func (w *writer) condition() string {
 	for _, list := range w.parents {
 		keyCount += len(list.keys)
 	}
-	// Such a filter selects no row, but the exact part must still get to refuse an exception that doesn't fit.
-	hasOnlyExceptions := keyCount == 0 && !w.top && len(w.deny.keys) > 0
-	if selectsAnyRow || hasOnlyExceptions || keyCount > narrowingKeysMax {
+	if selectsAnyRow || keyCount > narrowingKeysMax {
 		return w.exact()
 	}
 	narrowing := w.narrowing()
 	return "(" + narrowing + " AND " + w.exact() + ")"
 }
 
+// selecting returns Allow and the parents.
+func (w *writer) selecting() []keyList { return append([]keyList{w.allow}, w.parents...) }
+
 func (w *writer) narrowing() string {
 	var alternatives []string
-	if len(w.allow.keys) > 0 {
-		alternatives = append(alternatives, w.isFound(w.allow))
-	}
 	nearerAreNull := ""
-	for _, list := range w.parents {
+	hasTexts := false
+	for _, list := range w.selecting() {
 		if len(list.keys) > 0 {
 			alternatives = append(alternatives, nearerAreNull+w.isFound(list))
+			if otherTypes, canFind := w.syntax.otherTypes[list.keyType]; canFind {
+				alternatives = append(alternatives, otherTypes.around(list.column))
+			}
+			hasTexts = hasTexts || list.keyType != Integer
 		}
-		nearerAreNull += list.column + " IS NULL AND "
+		if list.place > 0 {
+			nearerAreNull += list.column + " IS NULL AND "
+		}
 	}
 	if w.top {
 		alternatives = append(alternatives, strings.TrimSuffix(nearerAreNull, " AND "))
+	}
+	if w.dialect == MySQL && hasTexts {
+		alternatives = append(alternatives, mysqlPads)
 	}
 	if len(alternatives) == 0 {
 		alternatives = append(alternatives, truth(false))
@@ -101,16 +105,36 @@ func (w *writer) narrowing() string {
 }
 
 func (w *writer) isFound(list keyList) string {
-	// MySQL uses an index only for keys that stand in the query one by one.
-	values := list.storedForms()
-	if w.dialect != MySQL {
-		values = []string{list.parameter(w.dialect, true)}
+	if w.dialect == MySQL {
+		return list.column + " IN (" + w.bindEach(list) + ")"
 	}
-	var placeholders []string
-	for _, value := range values {
-		placeholders = append(placeholders, w.bind(list.place, value))
+	keys := w.bind(list.place, list.parameter(w.dialect, true))
+	if w.dialect == SQLite {
+		return list.column + " IN " + w.syntax.rows.around(keys)
 	}
-	return list.indexed.around(list.column) + " " + list.isFound.around(strings.Join(placeholders, ", "))
+	value, element := list.column, string(list.keyType)
+	if list.keyType != Integer {
+		// PostgreSQL drops a cast to the type that the column has. Some libraries keep a UUID as 32 characters.
+		value = "CAST(" + value + " AS " + element + ")"
+	}
+	if list.needsNumeric() {
+		element = "numeric"
+	}
+	return value + " = ANY(" + postgresqlArray(keys, element) + ")"
+}
+
+// bindEach is for MySQL, which uses an index only for keys that stand in the query one by one.
+func (w *writer) bindEach(list keyList) string {
+	var values []string
+	for _, form := range list.soughtForms(w.dialect) {
+		value := w.bind(list.place, form)
+		if list.keyType == Integer {
+			value = mysqlDecimal.around(value)
+		}
+		values = append(values, value)
+	}
+	// Without NULL, MySQL would put a single key in the place of the column in the exact part.
+	return strings.Join(append(values, "NULL"), ", ")
 }
 
 // This part is never NULL, because NULL would hide a row from the negation too.
@@ -119,27 +143,36 @@ func (w *writer) exact() string {
 	if w.filter.All {
 		alternatives = append(alternatives, truth(true))
 	}
-	alternatives = append(alternatives, w.refusalOfMisfits()...)
-	alternatives = append(alternatives, w.isListed(w.allow))
+	alternatives = append(alternatives, w.refusals()...)
+	alternatives = append(alternatives, w.comparison(w.allow, "IN"))
 	alternatives = append(alternatives, w.inherits())
 	return "(" + strings.Join(alternatives, " OR ") + ")"
 }
 
+// refusals returns alternatives that are false, or fail the query at a row with a value of the wrong type.
+func (w *writer) refusals() (refusals []string) {
+	var faults []string
+	for _, list := range w.selecting() {
+		if wrongKey, isNeeded := w.syntax.wrongKeys[list.keyType]; isNeeded {
+			faults = append(faults, wrongKey.around(list.column))
+		}
+	}
+	if len(faults) > 0 {
+		refusals = append(refusals, w.syntax.refuse(strings.Join(faults, " OR "), wrongKeyMessage))
+	}
+	if w.columns.hasPrivate() && w.syntax.wrongFlag != "" {
+		refusals = append(refusals, w.syntax.refuse(w.syntax.wrongFlag.around(w.columns.Private), wrongFlagMessage))
+	}
+	return refusals
+}
+
 func (w *writer) inherits() string {
 	var parts []string
-	if w.columns.Private != "" {
-		isNotPrivate := template("{} IS NOT TRUE")
-		if w.dialect == SQLite {
-			// A column of SQLite may hold a text such as `true`, which `IS TRUE` takes for false.
-			isNotPrivate = "COALESCE({}, 0) = 0"
-		}
-		parts = append(parts, isNotPrivate.around(w.columns.Private))
-	}
-	if w.deny.hasItsType != "" {
-		parts = append(parts, w.deny.hasItsType.around(w.deny.column))
+	if w.columns.hasPrivate() {
+		parts = append(parts, w.columns.Private+" IS NOT TRUE")
 	}
 	parts = append(parts, w.parentAllows())
-	parts = append(parts, w.isNoException())
+	parts = append(parts, w.comparison(w.deny, "NOT IN"))
 	return "(" + strings.Join(parts, " AND ") + ")"
 }
 
@@ -149,55 +182,19 @@ func (w *writer) parentAllows() string {
 	}
 	text := "CASE"
 	for _, list := range w.parents {
-		text += " WHEN " + list.column + " IS NOT NULL THEN " + w.isListed(list)
+		text += " WHEN " + list.column + " IS NOT NULL THEN " + w.comparison(list, "IN")
 	}
 	return text + " ELSE " + truth(w.top) + " END"
 }
 
-func (w *writer) isListed(list keyList) string {
-	return list.exact.around(list.column) + " IN " + w.rows(list)
-}
-
-func (w *writer) isNoException() string {
-	list := w.deny
-	id := list.exact.around(list.column)
-	switch {
-	case list.keyType == unstated:
-		id = "(" + inspections[w.dialect].prefixOf(list.column) + " || " + id + ")"
-		list.keys = withPrefixes(list.keys)
-	case list.keyType == Text && w.dialect == SQLite:
-		// Without the cast, `007` still hides the row 7 of a column that has integers.
-		id = list.column + " COLLATE BINARY"
+func (w *writer) comparison(list keyList, operator string) string {
+	keys := w.bind(list.place, list.parameter(w.dialect, false))
+	if w.dialect == PostgreSQL && list.keyType == UUID {
+		keys = postgresqlArray(keys, "uuid")
+	} else if w.dialect == PostgreSQL {
+		keys = postgresqlArray(keys, "text")
 	}
-	return id + " NOT IN " + w.rows(list)
-}
-
-func (w *writer) rows(list keyList) string {
-	return list.rows.around(w.bind(list.place, list.parameter(w.dialect, false)))
-}
-
-// refusalOfMisfits returns an alternative that is false or fails, if the id may have a type with which an exception
-// misses its row.
-func (w *writer) refusalOfMisfits() []string {
-	mayHaveAnotherType := w.deny.keyType == unstated || (w.deny.keyType == Text && w.dialect == SQLite)
-	if !mayHaveAnotherType {
-		return nil
-	}
-	inspection := inspections[w.dialect]
-	var unfit []string
-	for _, candidate := range inspection.valueTypes {
-		if _, isFound := w.columns.firstMisfit(w.filter, candidate.keyType); isFound {
-			unfit = append(unfit, candidate.names...)
-		}
-	}
-	if len(unfit) == 0 {
-		return nil
-	}
-	const cause = "'a Charter filter denies an id that does not fit its column of the type '"
-	idType := inspection.typeOf.around(w.deny.column)
-	failure := inspection.failure.around(cause + " || " + idType + " || '. " + misfitRemedy + "'")
-	names := strings.Join(unfit, "', '")
-	return []string{fmt.Sprintf("CASE WHEN %s IN ('%s') THEN %s END IS NOT NULL", idType, names, failure)}
+	return w.syntax.exactForms[list.keyType].around(list.column) + " " + operator + " " + w.syntax.rows.around(keys)
 }
 
 func truth(value bool) string {

@@ -12,9 +12,8 @@ var (
 	uuidPunctuation = regexp.MustCompile(`^urn:uuid:|[{} -]`)
 	uuidDigits      = regexp.MustCompile(`^([0-9a-f]{8})([0-9a-f]{4})([0-9a-f]{4})([0-9a-f]{4})([0-9a-f]{12})$`)
 
-	// These match a value with a word in front, such as `doc-7`.
-	prefixedInteger = regexp.MustCompile(`(?i)^[a-z][a-z_:-]*[0-9]+$`)
-	prefixedUUID    = regexp.MustCompile(`(?i)^[a-z][a-z_:-]*[0-9a-f]{8}(-?[0-9a-f]{4}){3}-?[0-9a-f]{12}$`)
+	// A numeric column may print a value like this, such as `7`, `00007` or `7.50`.
+	numberPattern = regexp.MustCompile(`^-?[0-9]+(\.[0-9]+)?$`)
 )
 
 // printedForms returns the key as a database prints it if it is a UUID, and if it is an integer. Such a column doesn't
@@ -38,10 +37,16 @@ func printedUUID(key string) string {
 }
 
 func printedInteger(key string) string {
-	if integer := asInteger(key); integer != nil && integer.IsInt64() {
+	if integer := asInteger(key); integer != nil {
 		return integer.String()
 	}
 	return ""
+}
+
+// isInt64 says whether the key is a signed integer of 64 bits, spelled as a database prints it.
+func isInt64(key string) bool {
+	integer, err := strconv.ParseInt(key, 10, 64)
+	return err == nil && strconv.FormatInt(integer, 10) == key
 }
 
 // PostgreSQL also reads `0x1F` and `1_000`, and SQLite `7.0` and `1e3`.

@@ -38,6 +38,7 @@ func (c sharedCase) filterAndColumns() (*charter.Filter, charter.Columns) {
 		filter.Allow = append(filter.Allow, fmt.Sprint(number))
 	}
 	columns := charter.Columns{ID: "id", IDType: c.IDType, KeyTypes: map[string]charter.KeyType{}}
+	columns.Private = charter.NoPrivateRows
 	if c.Private {
 		columns.Private = "is_private"
 	}
@@ -163,14 +164,17 @@ func TestTextsOfAnotherCaseAreOtherKeys(t *testing.T) {
 func TestWhatDoesNotFitTheStatedTypesIsRefused(t *testing.T) {
 	filter := &charter.Filter{Top: true, Deny: []string{"doc-7"}}
 	for message, columns := range map[string]charter.Columns{
-		"the type of each column": {ID: "`d`.id", IDType: charter.Text, Folder: "folder"},
+		"the type of each column": {ID: "`d`.id", IDType: charter.Text, Folder: "folder", Private: "hidden"},
+		"or NoPrivateRows":        {ID: "id", IDType: charter.Text, Folder: "folder"},
 		"Text, Integer or UUID":   {ID: "id", IDType: "real"},
 		"denies the row `doc-7`":  {ID: "id", IDType: charter.Integer},
 		"must name columns":       {ID: "id", IDType: charter.Text, Private: "1 OR 1"},
 	} {
-		_, err := filter.Where(charter.MySQL, columns)
-		expect(t, message, errors.Is(err, charter.ErrInvalid) && strings.Contains(err.Error(), message), true)
+		for _, dialect := range []charter.Dialect{charter.PostgreSQL, charter.SQLite, charter.MySQL} {
+			_, err := filter.Where(dialect, columns)
+			expect(t, message, errors.Is(err, charter.ErrInvalid) && strings.Contains(err.Error(), message), true)
+		}
 	}
-	_, err := filter.Where("oracle", columns)
+	_, err := filter.Where("oracle", inFolders(charter.Text))
 	expect(t, "another database", errors.Is(err, charter.ErrInvalid), true)
 }

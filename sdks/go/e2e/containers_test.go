@@ -72,7 +72,7 @@ func (w world) allowed(t *testing.T, client *charter.Client, user string, withPa
 }
 
 func columnsFor(parentTypes ...string) charter.Columns {
-	columns := charter.Columns{ID: "id"}
+	columns := charter.Columns{ID: "id", Private: charter.NoPrivateRows}
 	for _, name := range parentTypes {
 		columns.Parents = append(columns.Parents, charter.ParentColumn{Type: name, Column: name + "_id"})
 		if name == "folder" {
@@ -100,9 +100,6 @@ func TestCheckWithAParentAndFilterAndCheckAfterRegisteringAgree(t *testing.T) {
 				what := user + " in " + server.name
 				columns := columnsFor(parentTypes...)
 				expect(t, what, server.selected(t, filter, withTypes(columns, charter.Integer)), allowed[user])
-				if server.dialect != charter.MySQL {
-					expect(t, what+" without types", server.selected(t, filter, columns), allowed[user])
-				}
 			}
 		}
 		apply(t, client, w.Changes...)

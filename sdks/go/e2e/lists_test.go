@@ -16,18 +16,32 @@ import (
 
 type row struct{ id, folder string }
 
-type columnTypes struct{ postgresql, sqlite string }
+type columnTypes struct {
+	stated             charter.KeyType
+	postgresql, sqlite string
+}
 
 var (
-	text       = columnTypes{postgresql: "text", sqlite: "text COLLATE NOCASE"}
-	integers   = columnTypes{postgresql: "integer", sqlite: "integer"}
-	columns    = charter.Columns{ID: "d.id", Folder: `d."Folder"`}
-	inProjects = charter.Columns{ID: "d.id", Parents: []charter.ParentColumn{{Type: "project", Column: `d."Folder"`}}}
+	text     = columnTypes{charter.Text, "text", "text COLLATE NOCASE"}
+	integers = columnTypes{charter.Integer, "bigint", "integer"}
+	uuids    = columnTypes{charter.UUID, "uuid", "text"}
 )
+
+func inFolders(keyType charter.KeyType) charter.Columns {
+	columns := charter.Columns{ID: "d.id", IDType: keyType, Folder: `d."Folder"`, Private: charter.NoPrivateRows}
+	columns.KeyTypes = map[string]charter.KeyType{"folder": keyType}
+	return columns
+}
+
+func inProjects(keyType charter.KeyType) charter.Columns {
+	parents := []charter.ParentColumn{{Type: "project", Column: `d."Folder"`}}
+	return withTypes(charter.Columns{ID: "d.id", Parents: parents, Private: charter.NoPrivateRows}, keyType)
+}
 
 // table has the same rows in memory and in both databases. There each has a twin, which a query's own condition hides.
 type table struct {
 	rows               []row
+	columns            charter.Columns
 	postgresql, sqlite *sql.DB
 }
 
@@ -51,7 +65,7 @@ func newTable(t *testing.T, types columnTypes, rows []row) table {
 		}
 		return db
 	}
-	return table{rows, open("postgres", url, types.postgresql), open("sqlite3", ":memory:", types.sqlite)}
+	return table{rows, inFolders(types.stated), open("postgres", url, types.postgresql), open("sqlite3", ":memory:", types.sqlite)}
 }
 
 func (table table) expectSelected(t *testing.T, filter *charter.Filter, want ...string) {
@@ -63,10 +77,10 @@ func (table table) expectSelected(t *testing.T, filter *charter.Filter, want ...
 		}
 	}
 	expect(t, "in memory", sorted(inMemory), sorted(want))
-	where, err := filter.PostgreSQL(columns, 2)
+	where, err := filter.PostgreSQL(table.columns, 2)
 	must(t, err)
 	expect(t, "in PostgreSQL", selectIDs(t, table.postgresql, "twin <> $1", where), sorted(want))
-	where, err = filter.SQLite(columns)
+	where, err = filter.SQLite(table.columns)
 	must(t, err)
 	expect(t, "in SQLite", selectIDs(t, table.sqlite, "twin <> ?", where), sorted(want))
 }
@@ -74,11 +88,11 @@ func (table table) expectSelected(t *testing.T, filter *charter.Filter, want ...
 func TestNegationSelectsARefusedRowWithoutAFolder(t *testing.T) {
 	table := newTable(t, text, []row{{"a", "f"}, {"b", ""}})
 	filter := &charter.Filter{Parents: []string{"f"}}
-	where, err := filter.PostgreSQL(columns, 2)
+	where, err := filter.PostgreSQL(table.columns, 2)
 	must(t, err)
 	where.SQL = "NOT " + where.SQL
 	expect(t, "in PostgreSQL", selectIDs(t, table.postgresql, "twin <> $1", where), []string{"b"})
-	where, err = filter.SQLite(columns)
+	where, err = filter.SQLite(table.columns)
 	must(t, err)
 	where.SQL = "NOT " + where.SQL
 	expect(t, "in SQLite", selectIDs(t, table.sqlite, "twin <> ?", where), []string{"b"})
@@ -164,15 +178,15 @@ func TestEachListMayHaveMoreIDsThanADriverTakesAsParameters(t *testing.T) {
 
 func TestColumnsMayBeNumbersOrUUIDsBesideKeysThatNoRowCanHave(t *testing.T) {
 	for prefix, types := range map[string]columnTypes{
-		"":                                    {postgresql: "bigint", sqlite: "integer"},
-		"abcdef00-0000-4000-8000-00000000000": {postgresql: "uuid", sqlite: "text"},
+		"":                                    integers,
+		"abcdef00-0000-4000-8000-00000000000": uuids,
 	} {
 		key := func(n int) string { return fmt.Sprint(prefix, n) }
 		table := newTable(t, types, []row{{key(1), key(8)}, {key(2), key(8)}, {key(3), key(9)}, {key(4), key(9)}})
 		strangers := []string{"readme", "8.5", "NaN", "Inf", strings.Repeat("9", 30)}
 		filter := &charter.Filter{
 			Parents: append([]string{key(8), "0" + key(9), "team-" + key(9)}, strangers...),
-			Deny:    append([]string{key(2)}, strangers...),
+			Deny:    []string{key(2)},
 			Allow:   append([]string{key(3), "0" + key(4), "doc-" + key(4)}, strangers...),
 		}
 		table.expectSelected(t, filter, key(1), key(3))
@@ -198,10 +212,10 @@ func TestParentOrAllowedRowThatNoColumnCanHoldIsLeftOut(t *testing.T) {
 		ContainerParents: map[string][]string{"project": {"17", "018", "archive"}},
 		Allow:            []string{"02", "3", "readme"},
 	}
-	where, err := filter.PostgreSQL(inProjects, 2)
+	where, err := filter.PostgreSQL(inProjects(charter.Integer), 2)
 	must(t, err)
 	expect(t, "in PostgreSQL", selectIDs(t, table.postgresql, "twin <> $1", where), []string{"1", "3"})
-	where, err = filter.SQLite(inProjects)
+	where, err = filter.SQLite(inProjects(charter.Integer))
 	must(t, err)
 	expect(t, "in SQLite", selectIDs(t, table.sqlite, "twin <> ?", where), []string{"1", "3"})
 }
@@ -209,7 +223,7 @@ func TestParentOrAllowedRowThatNoColumnCanHoldIsLeftOut(t *testing.T) {
 func TestExceptionHidesItsRowHoweverItsNumberIsSpelled(t *testing.T) {
 	rows := []row{{"7", "1"}, {"8", "1"}, {"10", "1"}, {"31", "1"}, {"-5", "1"}, {"1000", "1"}, {"9007199254740993", "1"}}
 	deny := []string{"007", "+010", "0x1F", "-05", "1e3", "09007199254740993"}
-	table := newTable(t, columnTypes{postgresql: "bigint", sqlite: "integer"}, rows)
+	table := newTable(t, integers, rows)
 	table.expectSelected(t, &charter.Filter{Parents: []string{"1"}, Deny: deny}, "8")
 }
 
@@ -218,70 +232,56 @@ func TestExceptionHidesItsRowHoweverItsUUIDIsSpelled(t *testing.T) {
 	rows := []row{{key(1), ""}, {key(2), ""}, {key(3), ""}, {key(4), ""}}
 	deny := []string{strings.ToUpper(key(1)), strings.ReplaceAll(key(2), "-", ""), "{" + key(3) + "}"}
 	filter := &charter.Filter{Top: true, Deny: deny}
-	where, err := filter.PostgreSQL(columns, 2)
-	must(t, err)
-	table := newTable(t, columnTypes{postgresql: "uuid", sqlite: "text"}, rows)
-	expect(t, "in PostgreSQL", selectIDs(t, table.postgresql, "twin <> $1", where), []string{key(4)})
-	expect(t, "in memory", filter.Selects(key(1), ""), false)
+	newTable(t, uuids, rows).expectSelected(t, filter, key(4))
 }
 
 func TestTextColumnKeepsSpellingsApart(t *testing.T) {
 	table := newTable(t, text, []row{{"007", ""}, {"7", ""}})
 	filter := &charter.Filter{Top: true, Deny: []string{"007"}}
-	where, err := filter.PostgreSQL(columns, 2)
+	where, err := filter.PostgreSQL(table.columns, 2)
 	must(t, err)
 	expect(t, "in PostgreSQL", selectIDs(t, table.postgresql, "twin <> $1", where), []string{"7"})
-	where, err = filter.SQLite(columns)
+	where, err = filter.SQLite(table.columns)
 	must(t, err)
 	expect(t, "in SQLite", selectIDs(t, table.sqlite, "twin <> ?", where), []string{"7"})
 }
 
 func TestIDColumnOfAnotherTypeFailsTheQuery(t *testing.T) {
-	table := newTable(t, columnTypes{postgresql: "numeric(5, 2)", sqlite: "real"}, []row{{"7", ""}})
+	table := newTable(t, columnTypes{charter.Integer, "numeric(5, 2)", "real"}, []row{{"7", ""}})
 	filter := &charter.Filter{Top: true, Deny: []string{"7"}}
-	table.expectFailure(t, filter, columns, "must be text, an integer or a UUID")
-}
-
-func TestExceptionThatCouldMissItsRowFailsTheQuery(t *testing.T) {
-	table := newTable(t, integers, []row{{"7", "1"}})
-	const message = "does not fit its column of the type integer. The list could show a private row. Tell Charter"
-	for _, key := range []string{"doc-7", "my_doc:7", "T7"} {
-		table.expectFailure(t, &charter.Filter{Parents: []string{"1"}, Deny: []string{key}}, columns, message)
-	}
-	for _, key := range []string{"doc-7", "readme", "8.5", strings.Repeat("9", 30)} {
-		filter := &charter.Filter{ContainerParents: map[string][]string{"project": {"1"}}, Deny: []string{key}}
-		table.expectFailure(t, filter, inProjects, message)
-	}
-}
-
-func TestExceptionWithAPrefixBeforeAUUIDFailsTheQuery(t *testing.T) {
-	const key = "abcdef00-0000-4000-8000-000000000001"
-	table := newTable(t, columnTypes{postgresql: "uuid", sqlite: "text"}, []row{{key, ""}})
-	where, err := (&charter.Filter{Top: true, Deny: []string{"doc-" + key}}).PostgreSQL(columns, 1)
-	must(t, err)
-	_, err = table.postgresql.Exec("SELECT id FROM docs d WHERE "+where.SQL, where.Args...)
-	expect(t, fmt.Sprint(err), strings.Contains(fmt.Sprint(err), "does not fit its column of the type uuid"), true)
-}
-
-func (table table) expectFailure(t *testing.T, filter *charter.Filter, columns charter.Columns, message string) {
 	expectFailure := func(db *sql.DB, where charter.Condition) {
 		var id string
 		err := db.QueryRow("SELECT id FROM docs d WHERE "+where.SQL, where.Args...).Scan(&id)
-		expect(t, fmt.Sprint(err), strings.Contains(fmt.Sprint(err), message), true)
+		expect(t, fmt.Sprint(err), strings.Contains(fmt.Sprint(err), "does not have its stated type"), true)
 	}
-	where, err := filter.PostgreSQL(columns, 1)
+	where, err := filter.PostgreSQL(table.columns, 1)
 	must(t, err)
 	expectFailure(table.postgresql, where)
-	where, err = filter.SQLite(columns)
+	where, err = filter.SQLite(table.columns)
 	must(t, err)
 	expectFailure(table.sqlite, where)
 }
 
+func TestExceptionThatTheColumnCannotHoldIsAnError(t *testing.T) {
+	keyByType := map[charter.KeyType]string{charter.Integer: "7", charter.UUID: "abcdef00-0000-4000-8000-000000000001"}
+	for keyType, key := range keyByType {
+		for _, denied := range []string{"doc-" + key, "my_doc:" + key, "T" + key, "salaries", "8.5"} {
+			for _, columns := range []charter.Columns{inFolders(keyType), inProjects(keyType)} {
+				_, err := (&charter.Filter{Top: true, Deny: []string{denied}}).SQLite(columns)
+				isRefused := errors.Is(err, charter.ErrInvalid) && strings.Contains(err.Error(), "does not fit")
+				expect(t, denied, isRefused, true)
+			}
+		}
+	}
+}
+
 func TestWhatIsNoFilterOrColumnIsRefused(t *testing.T) {
 	var none *charter.Filter
+	columns := inFolders(charter.Text)
+	onlyID := charter.Columns{ID: "id", IDType: charter.Text}
 	_, withoutFilter := none.SQLite(columns)
-	_, withExpression := new(charter.Filter).SQLite(charter.Columns{ID: "id OR 1", Folder: "folder"})
-	_, withoutFolder := (&charter.Filter{Parents: []string{"f"}}).SQLite(charter.Columns{ID: "id"})
+	_, withExpression := new(charter.Filter).SQLite(charter.Columns{ID: "id OR 1", IDType: charter.Text})
+	_, withoutFolder := (&charter.Filter{Parents: []string{"f"}}).SQLite(onlyID)
 	_, fromZero := new(charter.Filter).PostgreSQL(columns, 0)
 	for place, err := range []error{withoutFilter, withExpression, withoutFolder, fromZero} {
 		expect(t, fmt.Sprint("call ", place), errors.Is(err, charter.ErrInvalid), true)

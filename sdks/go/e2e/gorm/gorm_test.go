@@ -44,7 +44,7 @@ func addressIn(t *testing.T, variable string) *url.URL {
 	return address
 }
 
-func expectFiltered(t *testing.T, driver gorm.Dialector, dialect charter.Dialect, keyType charter.KeyType) {
+func expectFiltered(t *testing.T, driver gorm.Dialector, dialect charter.Dialect) {
 	filter := &charter.Filter{
 		ContainerParents: map[string][]string{"project": {"1", "acme"}},
 		Allow:            []string{"4"},
@@ -52,9 +52,9 @@ func expectFiltered(t *testing.T, driver gorm.Dialector, dialect charter.Dialect
 	}
 	where, err := filter.Where(dialect, charter.Columns{
 		ID:       "tasks.id",
-		IDType:   keyType,
+		IDType:   charter.Integer,
 		Parents:  []charter.ParentColumn{{Type: "project", Column: "tasks.project_id"}},
-		KeyTypes: map[string]charter.KeyType{"project": keyType},
+		KeyTypes: map[string]charter.KeyType{"project": charter.Integer},
 		Private:  "tasks.is_private",
 	})
 	must(t, err)
@@ -78,15 +78,13 @@ func expectFiltered(t *testing.T, driver gorm.Dialector, dialect charter.Dialect
 
 func TestConditionStandsBetweenOtherConditionsOnPostgreSQL(t *testing.T) {
 	address := addressIn(t, "CHARTER_TEST_POSTGRES_URL").String()
-	for _, keyType := range []charter.KeyType{charter.Integer, ""} {
-		expectFiltered(t, postgres.Open(address), charter.PostgreSQL, keyType)
-	}
+	expectFiltered(t, postgres.Open(address), charter.PostgreSQL)
 }
 
 func TestConditionStandsBetweenOtherConditionsOnMySQLAndMariaDB(t *testing.T) {
 	for _, variable := range []string{"CHARTER_TEST_MYSQL_URL", "CHARTER_TEST_MARIADB_URL"} {
 		address := addressIn(t, variable)
 		source := fmt.Sprintf("%s@tcp(%s)%s", address.User, address.Host, address.Path)
-		expectFiltered(t, mysql.Open(source), charter.MySQL, charter.Integer)
+		expectFiltered(t, mysql.Open(source), charter.MySQL)
 	}
 }
