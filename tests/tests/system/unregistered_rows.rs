@@ -147,7 +147,8 @@ impl Application {
         let mut table = Table::new(Column::Integer("id"));
         for name in columns {
             table = table
-                .parent(name, Column::Integer(if *name == "project" { "project_id" } else { "folder_id" }));
+                .parent(name, Column::Integer(if *name == "project" { "project_id" } else { "folder_id" }))
+                .without_private_rows();
         }
         let filter = self.filter(question, parent_types);
         let mut ids = Vec::new();
@@ -231,7 +232,8 @@ fn query_for_refused_rows(dialect: Dialect) -> (String, String) {
         "policy_version": 1,
     });
     let filter: Filter = serde_json::from_value(members).unwrap();
-    let table = Table::new(Column::Text("id")).parent("folder", Column::Text("folder_id"));
+    let table =
+        Table::new(Column::Text("id")).parent("folder", Column::Text("folder_id")).without_private_rows();
     let condition = filter.to_sql(&table, dialect, 1).unwrap();
     (format!("SELECT count(*) FROM named WHERE NOT {}", condition.sql), condition.parameter)
 }

@@ -18,7 +18,7 @@ pub enum Dialect {
 pub enum Column {
     /// A column of text.
     Text(&'static str),
-    /// A column of integers with up to 64 bits.
+    /// A column of integers, which may be unsigned, or of decimals without a fraction.
     Integer(&'static str),
     /// A column of UUIDs. In SQLite and MySQL, it holds them as text, with or without hyphens.
     Uuid(&'static str),

@@ -3,21 +3,19 @@
 //! A condition has two parts. The exact part decides about each row, but no database can use an index for it. So a
 //! filter with few ids also gets a narrowing part, which compares the bare columns with the same ids and so finds the
 //! user's rows by the indexes. A collation may let that part find further rows, which the exact part then refuses.
+//!
+//! A column may not have its stated type. The exact part fails the query at such a row, so the narrowing part must find
+//! that row too.
 
-use super::sql_columns::{Column, Dialect};
-use serde_json::Value;
+use super::{
+    sql_columns::{Column, Dialect},
+    sql_lists::List,
+    sql_syntax,
+};
+use std::iter::once;
 
 /// With more ids, a page is found sooner by reading the table in its order, and planning the query takes too long.
 const NARROWING_IDS_MAX: usize = 1000;
-const MISFIT_CAUSE: &str = "a Charter filter denies an id that does not fit its column of the type ";
-const MISFIT_REMEDY: &str = "The list could show a private row. Tell Charter each id as the database prints it, and \
-                             delete an object that is no row of this table, or give it another type";
-
-/// A list of a filter, with only the ids that its column can hold.
-pub(super) struct List<'a> {
-    pub(super) column: Column,
-    pub(super) ids: Vec<&'a str>,
-}
 
 /// A filter whose lists are matched with the columns of a table.
 pub(super) struct Lists<'a> {
@@ -27,6 +25,13 @@ pub(super) struct Lists<'a> {
     pub(super) parents: Vec<List<'a>>,
     pub(super) deny: List<'a>,
     pub(super) private: Option<&'static str>,
+}
+
+impl<'a> Lists<'a> {
+    /// Returns `allow` and the parents.
+    fn selecting(&self) -> impl Iterator<Item = &List<'a>> {
+        once(&self.allow).chain(&self.parents)
+    }
 }
 
 /// The text of a condition, and the values of its placeholders in the order of the text.
@@ -57,12 +62,10 @@ impl Writer<'_> {
     }
 
     fn condition(&mut self) -> String {
-        let Lists { all, top, allow, parents, deny, .. } = self.lists;
-        let selects_any_row = *all || (*top && parents.is_empty());
-        let id_count = allow.ids.len() + parents.iter().map(|list| list.ids.len()).sum::<usize>();
-        // Such a filter selects no row, but the exact part must still get to refuse an exception that doesn't fit.
-        let has_only_exceptions = id_count == 0 && !top && !deny.ids.is_empty();
-        if selects_any_row || has_only_exceptions || id_count > NARROWING_IDS_MAX {
+        let lists = self.lists;
+        let selects_any_row = lists.all || (lists.top && lists.parents.is_empty());
+        let id_count: usize = lists.selecting().map(|list| list.ids.len()).sum();
+        if selects_any_row || id_count > NARROWING_IDS_MAX {
             return self.exact();
         }
         let narrowing = self.narrowing();
@@ -74,6 +77,7 @@ impl Writer<'_> {
         let mut alternatives = Vec::new();
         if !lists.allow.ids.is_empty() {
             alternatives.push(self.is_found(&lists.allow));
+            alternatives.extend(self.other_types(&lists.allow));
         }
         let mut nearer_are_null = Vec::new();
         for list in &lists.parents {
@@ -81,11 +85,16 @@ impl Writer<'_> {
                 let mut parts = nearer_are_null.clone();
                 parts.push(self.is_found(list));
                 alternatives.push(parts.join(" AND "));
+                alternatives.extend(self.other_types(list));
             }
             nearer_are_null.push(format!("{} IS NULL", list.column.name()));
         }
         if lists.top {
             alternatives.push(nearer_are_null.join(" AND "));
+        }
+        let has_texts = |list: &List<'_>| !list.ids.is_empty() && !matches!(list.column, Column::Integer(_));
+        if self.dialect == Dialect::MySql && lists.selecting().any(has_texts) {
+            alternatives.push(sql_syntax::MYSQL_PADS.to_owned());
         }
         if alternatives.is_empty() {
             alternatives.push(truth(false).to_owned());
@@ -95,27 +104,45 @@ impl Writer<'_> {
 
     fn is_found(&mut self, list: &List<'_>) -> String {
         let name = list.column.name();
+        let forms = list.sought_forms(self.dialect);
         match self.dialect {
             Dialect::Postgres => {
                 // PostgreSQL drops a cast to the type that the column has.
-                let indexed = match list.column {
-                    Column::Text(_) => format!("CAST({name} AS text)"),
-                    Column::Integer(_) => name.to_owned(),
-                    Column::Uuid(_) => format!("CAST({name} AS uuid)"),
+                let (indexed, element) = match list.column {
+                    Column::Text(_) => (format!("CAST({name} AS text)"), "text"),
+                    Column::Integer(_) if list.needs_numeric() => (name.to_owned(), "numeric"),
+                    Column::Integer(_) => (name.to_owned(), "bigint"),
+                    Column::Uuid(_) => (format!("CAST({name} AS uuid)"), "uuid"),
                 };
-                format!("{indexed} = ANY({})", self.postgres_array(list))
+                let lines = self.bind(list.parameter(&forms, self.dialect));
+                format!("{indexed} = ANY({})", sql_syntax::postgres_array(&lines, element))
             }
             Dialect::Sqlite => {
-                let forms = self.bind(sqlite_json(list.column, &stored_forms(list)));
-                format!("{name} IN (SELECT value FROM json_each({forms}))")
+                let ids = self.bind(list.parameter(&forms, self.dialect));
+                format!("{name} IN {}", sql_syntax::rows(&ids, self.dialect))
             }
-            // MySQL uses an index only for ids that stand in the query one by one.
-            Dialect::MySql => {
-                let placeholders: Vec<String> =
-                    stored_forms(list).into_iter().map(|form| self.bind(form)).collect();
-                format!("{name} IN ({})", placeholders.join(", "))
-            }
+            Dialect::MySql => format!("{name} IN ({})", self.bind_each(list.column, forms)),
         }
+    }
+
+    /// MySQL uses an index only for ids that stand in the query one by one.
+    fn bind_each(&mut self, column: Column, forms: Vec<String>) -> String {
+        let mut values = Vec::new();
+        for form in forms {
+            let placeholder = self.bind(form);
+            values.push(match column {
+                // MariaDB would compare a column of decimals with a text as floating numbers, and so miss a long id.
+                Column::Integer(_) => format!("CAST({placeholder} AS DECIMAL(65, 10))"),
+                Column::Text(_) | Column::Uuid(_) => placeholder,
+            });
+        }
+        // Without NULL, MySQL would put a single id in the place of the column in the exact part.
+        values.push("NULL".to_owned());
+        values.join(", ")
+    }
+
+    fn other_types(&self, list: &List<'_>) -> Option<String> {
+        (self.dialect == Dialect::Sqlite).then(|| sql_syntax::sqlite_other_types(list.column))
     }
 
     /// This part is never NULL, because NULL would hide a row from the negation too.
@@ -125,28 +152,33 @@ impl Writer<'_> {
         if lists.all {
             alternatives.push(truth(true).to_owned());
         }
-        alternatives.extend(self.refusal_of_integers());
-        alternatives.push(self.is_listed(&lists.allow));
+        alternatives.extend(self.refusals());
+        alternatives.push(self.comparison(&lists.allow, "IN"));
         alternatives.push(self.inherits());
         format!("({})", alternatives.join(" OR "))
     }
 
-    /// Returns an alternative that fails if SQLite has an integer in a column that is taken for text, and a denied id
-    /// could miss that row. SQLite has no expression that fails, so it misuses a JSON path.
-    fn refusal_of_integers(&self) -> Option<String> {
-        let Column::Text(id) = self.lists.deny.column else { return None };
-        let has_misfit = self.lists.deny.ids.iter().any(|id| id.parse::<i64>().is_err());
-        let failure = format!("json_extract('[]', '{MISFIT_CAUSE}' || typeof({id}) || '. {MISFIT_REMEDY}')");
-        let refusal = format!("CASE WHEN typeof({id}) IN ('integer') THEN {failure} END IS NOT NULL");
-        (has_misfit && self.dialect == Dialect::Sqlite).then_some(refusal)
+    /// Returns alternatives that are false, or fail the query at a row with a value of the wrong type.
+    fn refusals(&self) -> Vec<String> {
+        let dialect = self.dialect;
+        let faults: Vec<String> =
+            self.lists.selecting().filter_map(|list| sql_syntax::wrong_key(list.column, dialect)).collect();
+        let mut refusals = Vec::new();
+        if !faults.is_empty() {
+            refusals.push(sql_syntax::refusal(&faults.join(" OR "), sql_syntax::WRONG_KEY, dialect));
+        }
+        if let Some(fault) = self.lists.private.and_then(|name| sql_syntax::wrong_flag(name, dialect)) {
+            refusals.push(sql_syntax::refusal(&fault, sql_syntax::WRONG_FLAG, dialect));
+        }
+        refusals
     }
 
     fn inherits(&mut self) -> String {
+        let lists = self.lists;
         let mut parts = Vec::new();
-        parts.extend(self.lists.private.map(|private| is_not_private(private, self.dialect)));
-        parts.extend(has_its_type(self.lists.deny.column, self.dialect));
+        parts.extend(lists.private.map(|name| format!("{name} IS NOT TRUE")));
         parts.push(self.parent_allows());
-        parts.push(self.is_no_exception());
+        parts.push(self.comparison(&lists.deny, "NOT IN"));
         format!("({})", parts.join(" AND "))
     }
 
@@ -158,140 +190,28 @@ impl Writer<'_> {
         }
         let mut cases = Vec::new();
         for list in &lists.parents {
-            cases.push(format!("WHEN {} IS NOT NULL THEN {}", list.column.name(), self.is_listed(list)));
+            cases.push(format!(
+                "WHEN {} IS NOT NULL THEN {}",
+                list.column.name(),
+                self.comparison(list, "IN")
+            ));
         }
         format!("CASE {} ELSE {top} END", cases.join(" "))
     }
 
-    fn is_listed(&mut self, list: &List<'_>) -> String {
-        let value = exact_form(list.column, self.dialect);
-        format!("{value} IN {}", self.rows(list))
-    }
-
-    fn is_no_exception(&mut self) -> String {
-        let deny = &self.lists.deny;
-        let id = match deny.column {
-            // Without the cast, `007` still hides the row 7 of a column that has integers.
-            Column::Text(name) if self.dialect == Dialect::Sqlite => format!("{name} COLLATE BINARY"),
-            column => exact_form(column, self.dialect),
+    fn comparison(&mut self, list: &List<'_>, operator: &str) -> String {
+        let dialect = self.dialect;
+        let placeholder = self.bind(list.parameter(&list.exact_forms(dialect), dialect));
+        let ids = match (dialect, list.column) {
+            (Dialect::Postgres, Column::Uuid(_)) => sql_syntax::postgres_array(&placeholder, "uuid"),
+            (Dialect::Postgres, _) => sql_syntax::postgres_array(&placeholder, "text"),
+            (Dialect::Sqlite | Dialect::MySql, _) => placeholder,
         };
-        format!("{id} NOT IN {}", self.rows(deny))
-    }
-
-    fn rows(&mut self, list: &List<'_>) -> String {
-        match self.dialect {
-            // The inner SELECT hides the length. PostgreSQL would search a very long list again for each row.
-            Dialect::Postgres => format!("(SELECT unnest((SELECT {})))", self.postgres_array(list)),
-            Dialect::Sqlite => {
-                let forms = self.bind(sqlite_json(list.column, &lower_case_forms(list)));
-                format!("(SELECT value FROM json_each({forms}))")
-            }
-            Dialect::MySql => {
-                let is_uuid = matches!(list.column, Column::Uuid(_));
-                let ids =
-                    if is_uuid { Value::from(as_digits(&list.ids)) } else { Value::from(list.ids.clone()) };
-                let ids = self.bind(ids.to_string());
-                format!(
-                    "(SELECT k FROM JSON_TABLE({ids}, '$[*]' COLUMNS (k VARBINARY(256) PATH '$')) AS charter_keys)"
-                )
-            }
-        }
-    }
-
-    /// Every driver can bind a text. PostgreSQL splits it once, while it plans, but would parse an array in each row.
-    fn postgres_array(&mut self, list: &List<'_>) -> String {
-        let lines = self.bind(list.ids.join("\n"));
-        let texts = format!("string_to_array(CAST({lines} AS text), chr(10))");
-        match list.column {
-            Column::Text(_) => texts,
-            Column::Integer(_) => format!("CAST({texts} AS bigint[])"),
-            Column::Uuid(_) => format!("CAST({texts} AS uuid[])"),
-        }
-    }
-}
-
-/// Returns the SQL around a column, with which it equals only the id that Charter has for it, whatever its collation.
-fn exact_form(column: Column, dialect: Dialect) -> String {
-    match (dialect, column) {
-        // The collation also makes PostgreSQL refuse a column of integers that is taken for text.
-        (Dialect::Postgres, Column::Text(name)) => format!(r#"CAST({name} COLLATE "C" AS text)"#),
-        (Dialect::Postgres, Column::Integer(name)) => name.to_owned(),
-        (Dialect::Postgres, Column::Uuid(name)) => format!("CAST({name} AS uuid)"),
-        (Dialect::Sqlite, Column::Text(name)) => format!("CAST({name} AS text) COLLATE BINARY"),
-        // The plus keeps SQLite from using an index for a long list, because it takes each list for a short one.
-        (Dialect::Sqlite, Column::Integer(name)) => format!("+{name}"),
-        (Dialect::Sqlite, Column::Uuid(name)) => format!("+{name} COLLATE NOCASE"),
-        (Dialect::MySql, Column::Text(name)) => format!("CAST(CONVERT({name} USING utf8mb4) AS BINARY)"),
-        // As a number, the text `7th` would equal the id 7.
-        (Dialect::MySql, Column::Integer(name)) => format!("CAST({name} AS BINARY)"),
-        (Dialect::MySql, Column::Uuid(name)) => {
-            format!("CAST(LOWER(REPLACE(CONVERT({name} USING utf8mb4), '-', '')) AS BINARY)")
-        }
-    }
-}
-
-/// Hides a row whose id no denied id could equal, such as a UUID in bytes. PostgreSQL refuses such a column.
-fn has_its_type(column: Column, dialect: Dialect) -> Option<String> {
-    Some(match (dialect, column) {
-        (Dialect::Postgres, _) => return None,
-        (Dialect::Sqlite, Column::Text(id)) => format!("typeof({id}) IN ('text', 'integer')"),
-        (Dialect::Sqlite, Column::Integer(id)) => format!("typeof({id}) = 'integer'"),
-        (Dialect::Sqlite, Column::Uuid(id)) => format!("typeof({id}) = 'text' AND length({id}) IN (32, 36)"),
-        (Dialect::MySql, Column::Text(id)) => format!("CHARSET({id}) <> 'binary'"),
-        (Dialect::MySql, Column::Integer(id)) => {
-            format!("CAST({id} AS BINARY) = CAST(CAST({id} AS SIGNED) AS BINARY)")
-        }
-        (Dialect::MySql, Column::Uuid(id)) => format!("CHAR_LENGTH(REPLACE({id}, '-', '')) = 32"),
-    })
-}
-
-fn is_not_private(private: &str, dialect: Dialect) -> String {
-    match dialect {
-        // A column of SQLite may hold a text such as `true`, which `IS TRUE` takes for false.
-        Dialect::Sqlite => format!("COALESCE({private}, 0) = 0"),
-        Dialect::Postgres | Dialect::MySql => format!("{private} IS NOT TRUE"),
+        let value = sql_syntax::exact_form(list.column, dialect);
+        format!("{value} {operator} {}", sql_syntax::rows(&ids, dialect))
     }
 }
 
 const fn truth(value: bool) -> &'static str {
     if value { "1 = 1" } else { "1 = 0" }
-}
-
-fn as_digits(uuids: &[&str]) -> Vec<String> {
-    uuids.iter().map(|uuid| uuid.replace('-', "")).collect()
-}
-
-/// Some libraries store a UUID without hyphens.
-fn lower_case_forms(list: &List<'_>) -> Vec<String> {
-    let mut forms: Vec<String> = list.ids.iter().map(ToString::to_string).collect();
-    if matches!(list.column, Column::Uuid(_)) {
-        forms.extend(as_digits(&list.ids));
-    }
-    forms
-}
-
-/// Returns what a column of text may have for the ids.
-fn stored_forms(list: &List<'_>) -> Vec<String> {
-    let mut forms = lower_case_forms(list);
-    if matches!(list.column, Column::Uuid(_)) {
-        forms.extend(lower_case_forms(list).iter().map(|form| form.to_uppercase()));
-    }
-    forms
-}
-
-fn sqlite_json(column: Column, forms: &[String]) -> String {
-    let mut values = Vec::new();
-    if !matches!(column, Column::Integer(_)) {
-        values.extend(forms.iter().map(|form| Value::from(form.as_str())));
-    }
-    // A column without a type may hold a text id as an integer, and then doesn't convert a text.
-    if !matches!(column, Column::Uuid(_)) {
-        values.extend(forms.iter().filter_map(|form| as_integer(form)).map(Value::from));
-    }
-    Value::Array(values).to_string()
-}
-
-/// Returns the integer that a database prints as this id.
-pub(super) fn as_integer(id: &str) -> Option<i64> {
-    id.parse::<i64>().ok().filter(|number| number.to_string() == id)
 }

@@ -11,7 +11,7 @@ const CASES: &str = include_str!("../../../../../sdks/cases/conditions.json");
 struct Case {
     name: String,
     except: Vec<String>,
-    id_type: Option<String>,
+    id_type: String,
     private: bool,
     #[serde(flatten)]
     selection: Selection,
@@ -31,7 +31,7 @@ struct Selection {
 #[derive(Deserialize)]
 struct Parent {
     r#type: String,
-    key_type: Option<String>,
+    key_type: String,
     keys: Vec<String>,
 }
 
@@ -41,18 +41,20 @@ struct Expected {
     parameters: Option<Vec<String>>,
 }
 
-fn column(name: &'static str, key_type: Option<&str>) -> Column {
+fn column(name: &'static str, key_type: &str) -> Column {
     let columns =
         [("text", Column::Text(name)), ("bigint", Column::Integer(name)), ("uuid", Column::Uuid(name))];
-    *BTreeMap::from(columns).get(key_type.unwrap()).unwrap()
+    *BTreeMap::from(columns).get(key_type).unwrap()
 }
 
 impl Case {
     fn table(&self) -> Table {
-        let mut table = Table::new(column("id", self.id_type.as_deref()));
+        let mut table = Table::new(column("id", &self.id_type));
         for parent in &self.parents {
             let name = format!("{}_id", parent.r#type).leak();
-            table = table.parent(parent.r#type.clone().leak(), column(name, parent.key_type.as_deref()));
+            table = table
+                .parent(parent.r#type.clone().leak(), column(name, &parent.key_type))
+                .without_private_rows();
         }
         if self.private { table.private("is_private") } else { table }
     }
@@ -96,6 +98,31 @@ fn condition_is_that_of_the_shared_cases() {
             }
         }
     }
+}
+
+#[test]
+fn id_with_padding_is_refused_where_a_column_may_pad() {
+    let members = json!({
+        "all": false, "top": true, "parents": [], "allow": [], "deny": ["A-41    "], "complete": true,
+        "policy_version": 1,
+    });
+    let filter: Filter = serde_json::from_value(members).unwrap();
+    let table = Table::new(Column::Text("id"));
+    for dialect in [Dialect::Postgres, Dialect::MySql] {
+        assert_eq!(filter.to_positional_sql(&table, dialect).unwrap_err().code(), "invalid_argument");
+    }
+    assert!(filter.to_positional_sql(&table, Dialect::Sqlite).is_ok());
+}
+
+#[test]
+fn uuid_in_another_spelling_is_refused() {
+    let members = json!({
+        "all": false, "top": false, "parents": [], "allow": ["abcdef00000040008000000000000001"], "deny": [],
+        "complete": true, "policy_version": 1,
+    });
+    let filter: Filter = serde_json::from_value(members).unwrap();
+    let error = filter.to_positional_sql(&Table::new(Column::Uuid("id")), Dialect::Sqlite).unwrap_err();
+    assert_eq!(error.code(), "invalid_argument");
 }
 
 #[test]

@@ -40,9 +40,10 @@ async fn customer_of_a_container_type_reaches_its_unregistered_rows_until_it_is_
     assert_eq!(unstated.unwrap_err().code(), "invalid_argument");
     let filter = charter.filter_by_parents("alice", READ, "doc", None, &["team"]).await.unwrap();
     assert!(filter.selects_in("1", "team:7") && !filter.selects_in("1", "folder:7"));
-    let in_teams = Table::new(Column::Integer("id")).parent("team", Column::Integer("team_id"));
+    let in_teams =
+        Table::new(Column::Integer("id")).parent("team", Column::Integer("team_id")).without_private_rows();
     assert!(filter.to_sql(&in_teams, Dialect::Sqlite, 1).is_ok());
-    let also_in_folders = in_teams.parent("folder", Column::Text("folder_id"));
+    let also_in_folders = in_teams.parent("folder", Column::Text("folder_id")).without_private_rows();
     let error = filter.to_sql(&also_in_folders, Dialect::Sqlite, 1).unwrap_err();
     assert!(error.to_string().contains("leaves out parents of the type `folder`"), "{error}");
     assert_eq!(
@@ -56,12 +57,13 @@ async fn customer_of_a_container_type_reaches_its_unregistered_rows_until_it_is_
 
 #[test]
 fn filter_that_does_not_fit_the_table_is_refused() {
-    let table = Table::new(Column::Integer("id")).parent("team", Column::Integer("team_id"));
+    let table =
+        Table::new(Column::Integer("id")).parent("team", Column::Integer("team_id")).without_private_rows();
     for (member, value, cause) in [
         ("container_parents", json!({"project": ["1"]}), "`project`"),
         ("parents", json!(["1"]), "`folder`"),
         ("deny", json!(["07"]), "register the row under the id that the database prints"),
-        ("deny", json!(["99999999999999999999"]), "`id`"),
+        ("deny", json!(["readme"]), "`id`"),
     ] {
         let mut members = json!({
             "all": false, "top": false, "parents": [], "allow": [], "deny": [], "complete": true, "policy_version": 1,
