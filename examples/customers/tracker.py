@@ -48,7 +48,7 @@ class Tracker:
 
     def tasks(self, user: str) -> list[str]:
         readable = self.charter.filter(user, READ, "task", parent_types=["project"])
-        condition = sql.sqlite(readable, ID, parents={"project": sql.Column("project_id", "bigint")})
+        condition = sql.sqlite(readable, ID, parents={"project": sql.Column("project_id", "bigint")}, private=None)
         return self._texts("SELECT title FROM tasks", condition)
 
     def organisations(self, user: str) -> list[str]:

@@ -82,7 +82,7 @@ def delete_doc(id: UUID, user: User, db: Database) -> Response:
 
 @app.get("/")
 def list_docs(request: Request, user: User, db: Database, skip: Annotated[int, Query(ge=0, le=10**6)] = 0) -> Response:
-    readable = allowed(charter.filter(user, "docs.doc.read", "doc"), Doc.id, Doc.folder_id)
+    readable = allowed(charter.filter(user, "docs.doc.read", "doc"), Doc.id, Doc.folder_id, private=None)
     docs = db.scalars(select(Doc).where(readable).order_by(Doc.updated.desc(), Doc.id).offset(skip).limit(PAGE_ROWS))
     rows = docs.all()
     editable = charter.can_each(user, [("docs.doc.edit", f"doc:{doc.id}") for doc in rows])

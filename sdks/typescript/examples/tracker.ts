@@ -52,13 +52,14 @@ export class Tracker {
 
   async tasks(user: string): Promise<string[]> {
     const readable = await this.charter.filter(user, READ, "task", { parentTypes: ["project"] });
-    const { text, values } = sqlFilter(readable, { dialect: "sqlite", id: "id", parents: { project: "project_id" } });
+    const inProjects = { parents: { project: "project_id" }, keyTypes: { project: "bigint" }, private: null } as const;
+    const { text, values } = sqlFilter(readable, { dialect: "sqlite", id: "id", idType: "bigint", ...inProjects });
     return this.#texts(`SELECT title FROM tasks WHERE ${text} ORDER BY id`, values);
   }
 
   async organisations(user: string): Promise<string[]> {
     const readable = await this.charter.filter(user, "tracker.organisation.read", "organisation", { parentTypes: [] });
-    const { text, values } = sqlFilter(readable, { dialect: "sqlite", id: "id" });
+    const { text, values } = sqlFilter(readable, { dialect: "sqlite", id: "id", idType: "bigint" });
     return this.#texts(`SELECT name FROM organisations WHERE ${text} ORDER BY id`, values);
   }
 
