@@ -65,7 +65,8 @@ func newTable(t *testing.T, types columnTypes, rows []row) table {
 		}
 		return db
 	}
-	return table{rows, inFolders(types.stated), open("postgres", url, types.postgresql), open("sqlite3", ":memory:", types.sqlite)}
+	postgresql, sqlite := open("postgres", url, types.postgresql), open("sqlite3", ":memory:", types.sqlite)
+	return table{rows, inFolders(types.stated), postgresql, sqlite}
 }
 
 func (table table) expectSelected(t *testing.T, filter *charter.Filter, want ...string) {

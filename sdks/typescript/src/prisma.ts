@@ -82,8 +82,8 @@ function keyTypeOf(field: PrismaField): KeyType {
     case "String":
       throw invalidArgument(
         "fields",
-        `must have \`${field.name}\` in \`uuidField\` or \`caseSensitiveField\`. If its column ignores case, as MySQL's ` +
-          "columns do by default, call `sqlFilter`",
+        `must have \`${field.name}\` in \`uuidField\` or \`caseSensitiveField\`. If its column ignores case, ` +
+          "as MySQL's columns do by default, call `sqlFilter`",
       );
     case "CaseSensitiveString":
       return "text";
