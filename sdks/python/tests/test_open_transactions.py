@@ -179,7 +179,7 @@ def exposes_a_row(app, spare_seconds):
         return True
     with app.engine.connect() as connection:
         ids = connection.scalars(sa.select(docs.c.id)).all()
-    return any(app.charter.can_each("lena", [(READ, f"doc:{id}", TEAM) for id in ids]))
+    return any(app.charter.can_each("lena", [(READ, f"doc:{id}", TEAM, False) for id in ids]))
 
 
 def test_200_repairs_beside_a_writer_expose_no_row(app):
