@@ -237,8 +237,8 @@ export class Charter<Permission extends string = string, Type extends string = s
   }
 
   /**
-   * Takes a role or permissions from the subject's shares, also from a share with further permissions. It rejects with a
-   * `ConflictError` if one of the permissions comes from a role.
+   * Takes a role or permissions from the subject's shares, also from a share with further permissions. It rejects with
+   * a `ConflictError` if one of the permissions comes from a role.
    */
   async unshare(object: ObjectKey<Type | "folder">, subject: Subject, access: Access<Permission>): Promise<void> {
     await this.#caller.apply([{ grant: grantOf(object, subject, access), remove: true }]);

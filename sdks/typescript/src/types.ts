@@ -43,9 +43,9 @@ export type Access<Permission extends string = string> =
   { role: string; permissions?: never } | { permissions: readonly Grantable<Permission>[]; role?: never };
 
 /**
- * What a check says about its object's row. With a `parent`, Charter need not know the object. Take both from the stored
- * row, and never from a request. A `parent` needs `private`, which says whether your table marks the row as having
- * nothing from above. Pass `false` if the table has no such column. `null` counts as `false`.
+ * What a check says about its object's row. With a `parent`, Charter need not know the object. Take both from the
+ * stored row, and never from a request. A `parent` needs `private`, which says whether your table marks the row as
+ * having nothing from above. Pass `false` if the table has no such column. `null` counts as `false`.
  */
 export type RowOfCheck<Type extends string = string> =
   { parent?: undefined; private?: undefined } | { parent?: ObjectKey<Type> | undefined; private: boolean | null };

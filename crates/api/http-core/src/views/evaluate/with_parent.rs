@@ -72,7 +72,7 @@ impl Questions<'_> {
     }
 
     /// Evaluates a key of the catalog on an object as its row describes it. The row can only take access away from a
-    /// registered object. Returns `None` if the row names no parent and changes nothing: evaluate the object alone then.
+    /// registered object. Returns `None` if the row names no parent and changes nothing, so that the object decides.
     ///
     /// # Errors
     /// 422 for a parent without `private`, an unknown type, an invalid id, or a parent that is no container. 404 with
