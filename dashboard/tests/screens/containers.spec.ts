@@ -53,6 +53,7 @@ test("containers open in the tree, take new and moved objects, become homes, and
     permission: "tasks.task.use",
     object: "task:9",
     parent: "project:2",
+    private: false,
   });
   await site.hasRecorded(1);
   await ada.open("/objects/project/2");
