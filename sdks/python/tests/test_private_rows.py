@@ -1,4 +1,4 @@
-"""A row that its table marks as private is denied until Charter knows it."""
+"""A row that its table marks as private has nothing from its parent."""
 
 import asyncio
 
